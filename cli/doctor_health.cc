@@ -119,6 +119,12 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
                                      node.id, " does not count toward any quorum"),
                         "correct the address, then: " + control::Command({"restart", node.id})});
   }
+  if (node.corrupts_writes) {
+    findings.push_back(
+        {Severity::kProblem, node.id + "'s disk corrupts what is written to it",
+         "copied pages failed their checksums three times since the node started",
+         "replace that disk, or move its copies away: " + control::Command({"replace", node.id})});
+  }
   if (node.directory_deleted) {
     findings.push_back({Severity::kProblem,
                         node.id + " is running, but its data directory was deleted",

@@ -118,6 +118,7 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
   out->set_disk_full(report.disk_full);
+  out->set_corrupts_writes(report.corrupts_writes);
   out->set_quarantined(report.quarantined);
   if (report.rollback.has_value()) {
     out->mutable_rollback()->set_witness(report.rollback->witness.value());
@@ -211,6 +212,7 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
   if (!voters.ok()) return voters.status();
   report.voters = *std::move(voters);
   report.disk_full = wire.disk_full();
+  report.corrupts_writes = wire.corrupts_writes();
   report.quarantined = wire.quarantined();
   if (wire.has_rollback()) {
     report.rollback = quorum::Rollback{NodeId(wire.rollback().witness()), wire.rollback().served()};

@@ -76,6 +76,7 @@ struct DiskReport {
   std::vector<SegmentReport> segments;  // if they were asked for
   // Why it is quarantined. One that was found late stays after the discard, until the process ends.
   std::optional<Rollback> rollback = {};
+  bool corrupts_writes = false;  // found by a fill; kept until the process ends
 };
 
 // --- orders --------------------------------------------------------------------------------------

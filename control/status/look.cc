@@ -47,6 +47,7 @@ void AddDescription(const v1::NodeDescription& said, const ClusterSpec& spec,
   picture.disk_bytes = said.disk_bytes();
   picture.resident_bytes = said.resident_bytes();
   picture.disk_full = said.disk_full();
+  picture.corrupts_writes = said.corrupts_writes();
   picture.space = {said.free_share_bytes(), said.reserve_share_bytes()};
   const v1::ScrubProgress& scrub = said.scrub();
   picture.scrub = {scrub.rounds(),    scrub.pages(),    scrub.damaged(),

@@ -84,6 +84,7 @@ struct NodePicture {
   uint64_t disk_bytes = 0;
   uint64_t resident_bytes = 0;
   bool disk_full = false;
+  bool corrupts_writes = false;
   ScrubPicture scrub = {};
   bool ended_by_itself = false;  // the folder remembers a process that nobody stopped
   uint64_t other_cluster = 0;    // an amnesiac node's disk belongs to this one; 0: to none

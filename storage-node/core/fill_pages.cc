@@ -116,6 +116,12 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     }
     return absl::OkStatus();
   }
+  if (phase_ == Phase::kScanning && absl::IsDataLoss(ended.status())) {
+    copy.site.turn().share.NoteCorruptWrite();
+    // Like a full disk, this says nothing about the timeline, and the retries back off.
+    return absl::ResourceExhaustedError(absl::StrCat("its own disk corrupted the pages from ",
+                                                     first_, "; if this lasts, replace that disk"));
+  }
   if (absl::IsResourceExhausted(ended.status())) return ended.status();
   if (!ended.ok()) return absl::UnavailableError(ended.status().message());  // this disk's fault
   if (phase_ == Phase::kWriting) {
@@ -123,7 +129,9 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     if (!more_) Build(copy);
     return absl::OkStatus();
   }
-  return TakeOwnDigests(copy, ended->digests);
+  if (phase_ == Phase::kBuilding) return TakeOwnDigests(copy, ended->digests);
+  BlameSource(copy);
+  return absl::OkStatus();
 }
 
 // A fork may have holes. A lost page there is accepted unless a witness has it. After a lost quorum,
@@ -140,14 +148,31 @@ absl::Status Stretch::TakeOwnDigests(Copy& copy, const std::vector<PageDigest>& 
       continue;
     }
     if (is_lost && is_at_fork) continue;
-    const bool inherits = !copy.site.timelines().At(copy.wanted.id).log.InheritedUpTo().IsNone();
-    has_met_damage_ = true;
-    SourceFailed(
-        copy, inherits ? absl::AbortedError("cannot build them on this node's copy of the parent")
-                       : absl::DataLossError("its versions make no whole page"));
+    Scan(copy);
     return absl::OkStatus();
   }
   return AskWitness(copy);
+}
+
+// With no LSN to return, the scan only verifies checksums, and holds no versions in memory.
+void Stretch::Scan(Copy& copy) {
+  FillPlan plan;
+  plan.envelope = {copy.wanted.id, copy.site.timelines().pg(), EpochId::Root(), MembershipEpoch()};
+  plan.work = quorum::AskVersions{.coalesced = Lsn::None(),
+                                  .floor = Lsn::None(),
+                                  .first_page = AsPage(first_),
+                                  .page_count = count_,
+                                  .up_to = Lsn::Max()};
+  task_ = copy.site.Check(std::move(plan));
+  phase_ = Phase::kScanning;
+}
+
+void Stretch::BlameSource(Copy& copy) {
+  const bool inherits = !copy.site.timelines().At(copy.wanted.id).log.InheritedUpTo().IsNone();
+  has_met_damage_ = true;
+  SourceFailed(copy, inherits
+                         ? absl::AbortedError("cannot build them on this node's copy of the parent")
+                         : absl::DataLossError("its versions make no whole page"));
 }
 
 quorum::AskVersions Stretch::NextPart(const Copy& copy) const {

@@ -15,7 +15,7 @@ namespace hexad::storage_node {
 // Some pages of a timeline, from the question for their versions until a second member confirms them.
 //
 //   [waiting] --> [fetching] --> [writing] --> [building] --> [comparing] --> [done]
-//       ^              |             | more        |               |
+//       ^              |             | more    [scanning]          |
 //       +--------------+-------------+-------------+---------------+  failed: from another source
 class Stretch {
  public:
@@ -37,7 +37,15 @@ class Stretch {
   uint64_t end() const { return first_ + count_; }
 
  private:
-  enum class Phase : uint8_t { kWaiting, kFetching, kWriting, kBuilding, kComparing, kDone };
+  enum class Phase : uint8_t {
+    kWaiting,
+    kFetching,
+    kWriting,
+    kBuilding,
+    kScanning,
+    kComparing,
+    kDone
+  };
 
   absl::Status Fetch(Copy& copy);
   absl::Status Take(Copy& copy, FillSite::Ended ended);
@@ -46,6 +54,9 @@ class Stretch {
   quorum::AskDigests Digests(const Copy& copy) const;
   void Write(Copy& copy, const quorum::FillPart& part);
   void Build(Copy& copy);
+  // Pages that cannot be built are the source's fault only if this disk returns what it was given.
+  void Scan(Copy& copy);
+  void BlameSource(Copy& copy);
   void Compare(Copy& copy, const FillSite::Ended& theirs);
   // Asks the next member for its digests, or decides without one.
   absl::Status AskWitness(Copy& copy);

@@ -54,13 +54,19 @@ class FillShare {
     return drops_.contains({pg, timeline}) || older_drops_.contains({pg, timeline});
   }
 
+  // Copied pages failed their checksums right after they were written.
+  void NoteCorruptWrite() { corrupt_writes_ = std::min(corrupt_writes_ + 1, kCorruptWritesLimit); }
+  bool corrupts_writes() const { return corrupt_writes_ == kCorruptWritesLimit; }
+
  private:
+  static constexpr int kCorruptWritesLimit = 3;  // one flipped bit does not condemn a disk
   static constexpr uint64_t kNanosPerSecond = 1'000'000'000;
   static constexpr Duration kCredit = Duration::Millis(50);
   static constexpr size_t kRecentDrops = 16384;
 
   FillOptions options_;
   uint64_t last_question_ = 0;
+  int corrupt_writes_ = 0;
   Instant paid_at_;
   std::set<std::pair<PgId, TimelineId>> drops_;
   std::set<std::pair<PgId, TimelineId>> older_drops_;

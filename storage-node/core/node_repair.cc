@@ -249,6 +249,7 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.quarantined = report.rollback.has_value();
   report.can_repair = true;
   report.can_rebuild = true;
+  report.corrupts_writes = fill_share_.corrupts_writes();
   report.votes = identity_.votes;
   report.seat = identity_.seat;
   report.voters = identity_.voters;

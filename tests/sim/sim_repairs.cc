@@ -249,8 +249,12 @@ void SimRepairs::Settle() {
     person().Order([](compute::NodeOrders& orders) { orders.clear(); });
   }
   for (NodeIndex node = 0; node < world_.nodes(); ++node) {
-    const Undo start = world_.core(node) == nullptr ? Swap(node, Disk::kNew) : nullptr;
-    if (start != nullptr) start();
+    const auto* core = world_.core(node);
+    if (core == nullptr) {
+      if (const Undo start = Swap(node, Disk::kNew)) start();
+    } else if (core->Report(world_.disks().now(), /*with_segments=*/false).corrupts_writes) {
+      WipeIfNoSpare(node);  // as `hexad doctor` advises
+    }
   }
 }
 

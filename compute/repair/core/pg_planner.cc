@@ -88,6 +88,7 @@ void PgPlanner::Continue(const Replacement& change) {
   const bool out_of_room = pg_.up.Has(change.joining) && !complete &&
                            all_.view.reports.at(now_.members[change.joining].node).disk_full;
   if (misdirected || out_of_room || CauseToGo(change.joining).has_value()) return Abandon(change);
+  if (!complete && HasBetterDisk(change)) return Abandon(change);
   if (change.both && complete && joining.installed) {
     if (!MayDecide()) return;
     return Decide(Kind::kHandOver, Cause::kProgress, change.leaving,
@@ -230,13 +231,33 @@ bool PgPlanner::IsFit(const NodeId& node, int place) const {
   return report.can_repair && !report.disk_full && report.free_bytes.value_or(needed) >= needed;
 }
 
-std::optional<Member> PgPlanner::FindDisk(int place) {
-  const Member& leaving = now_.members[place];
+bool PgPlanner::CorruptsWrites(const NodeId& node) const {
+  return all_.view.reports.at(node).corrupts_writes;
+}
+
+// A disk that corrupts writes is the last resort: it may still store this PG intact.
+std::vector<NodeId> PgPlanner::FitNodes(int place) const {
   const NodeId by = OrderOf(place).by;
   std::vector<NodeId> fit;
   for (const auto& [node, health] : all_.health.nodes) {
     if ((by == NodeId() || by == node) && IsFit(node, place)) fit.push_back(node);
   }
+  const auto corrupts = [this](const NodeId& node) { return CorruptsWrites(node); };
+  if (!std::ranges::all_of(fit, corrupts)) std::erase_if(fit, corrupts);
+  return fit;
+}
+
+bool PgPlanner::HasBetterDisk(const Replacement& change) const {
+  if (!pg_.up.Has(change.joining) || !CorruptsWrites(now_.members[change.joining].node)) {
+    return false;
+  }
+  const std::vector<NodeId> fit = FitNodes(change.leaving);
+  return !fit.empty() && !CorruptsWrites(fit.front());
+}
+
+std::optional<Member> PgPlanner::FindDisk(int place) {
+  const Member& leaving = now_.members[place];
+  std::vector<NodeId> fit = FitNodes(place);
   if (fit.size() > 1) std::erase(fit, leaving.node);
   if (fit.empty()) {
     const auto own = all_.health.nodes.find(leaving.node);
@@ -247,7 +268,7 @@ std::optional<Member> PgPlanner::FindDisk(int place) {
     RepairWait& wait = Wait(Reason::kNoDisk, leaving.node);
     wait.az = leaving.az;
     wait.bytes = pg_.bytes;
-    wait.other = by;
+    wait.other = OrderOf(place).by;
     return std::nullopt;
   }
   const NodeId node = quorum::PreferredNode(now_.pg.value(), fit);

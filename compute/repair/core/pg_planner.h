@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
@@ -58,6 +59,10 @@ class PgPlanner {
   // The order about this member's disk.
   NodeOrder OrderOf(int member) const;
   bool IsFit(const NodeId& node, int place) const;
+  bool CorruptsWrites(const NodeId& node) const;
+  std::vector<NodeId> FitNodes(int place) const;
+  // The learner's disk corrupts writes, and a sound one could take its place.
+  bool HasBetterDisk(const quorum::Replacement& change) const;
   // The disk that joins for `place`. Without one, a wait says why.
   std::optional<quorum::Member> FindDisk(int place);
   // False if this turn decides nothing more for the PG; then a wait says why, or a step was planned.

@@ -32,7 +32,9 @@ SegmentBalance::SegmentBalance(const ClusterView& view, const ClusterHealth& hea
     if (!nodes.contains(id)) continue;
     const quorum::DiskReport& report = view.reports.at(id);
     const uint64_t free = report.disk_full ? 0 : report.free_bytes.value_or(kUnknownFreeBytes);
-    loads_[id] = {.az = health.nodes.at(id).az, .free_bytes = free};
+    loads_[id] = {.az = health.nodes.at(id).az,
+                  .free_bytes = free,
+                  .corrupts_writes = report.corrupts_writes};
   }
   for (const PgHealth& pg : health.pgs) {
     for (size_t place = 0; place < pg.membership.copies(); ++place) {
@@ -48,7 +50,7 @@ SegmentBalance::SegmentBalance(const ClusterView& view, const ClusterHealth& hea
 // space as the source has now.
 bool SegmentBalance::CanTake(const Load& from, const Load& to, const PgHealth& pg) {
   if (from.az != to.az || to.pgs.contains(pg.membership.pg)) return false;
-  if (to.free_bytes <= pg.bytes) return false;
+  if (to.corrupts_writes || to.free_bytes <= pg.bytes) return false;
   return to.free_bytes - pg.bytes >= std::min(to.bytes + pg.bytes, from.free_bytes);
 }
 

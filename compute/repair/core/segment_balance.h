@@ -41,6 +41,7 @@ class SegmentBalance {
     std::map<PgId, const PgHealth*> pgs = {};
     uint64_t bytes = 0;
     uint64_t free_bytes = 0;
+    bool corrupts_writes = false;
   };
 
   static bool CanTake(const Load& from, const Load& to, const PgHealth& pg);

@@ -130,6 +130,11 @@ TEST_F(HealthTextTest, ADamagedNodeIsNotWipedWhileAnotherVolumeNeedsIt) {
   EXPECT_THAT(WipeRefusal("n1"), HasSubstr("volume clone would have no healthy copy"));
 }
 
+TEST_F(HealthTextTest, ADiskThatCorruptsWritesIsAProblemAlsoWithoutARebuild) {
+  cluster_.nodes[1].corrupts_writes = true;
+  EXPECT_THAT(Doctor(), HasSubstr("problem: n2's disk corrupts"));
+}
+
 TEST_F(HealthTextTest, AWipeDoesNotRelyOnNodesThatWereJustCutOff) {
   for (const char* node : {"n5", "n6"}) cluster_.faults.links.Set({"compute", node}, {.cut = true});
   EXPECT_THAT(WipeRefusal("n1"), HasSubstr("volume main would have 3 of 6"));

@@ -96,6 +96,13 @@ TEST(RepairCodec, CopiesComeBackAsTheyWereAndMalformedOnesAreRefused) {
   EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->add_copies()->set_timeline(2); }));
 }
 
+TEST(RepairCodec, ADiskThatCorruptsWritesIsReported) {
+  quorum::DiskReport report = Report();
+  EXPECT_FALSE(FromWire(WireOf<v1::NodeDescription>(report)).value().corrupts_writes);
+  report.corrupts_writes = true;
+  EXPECT_TRUE(FromWire(WireOf<v1::NodeDescription>(report)).value().corrupts_writes);
+}
+
 TEST(RepairCodec, AnOlderNodeIsJudgedByItsSegmentDescriptions) {
   auto wire = WireOf<v1::NodeDescription>(Report());
   v1::SegmentDescription& segment = *wire.add_segments();

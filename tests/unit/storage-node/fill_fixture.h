@@ -82,7 +82,7 @@ class FillTest : public testing::Test {
   void CountBoth() { Install(quorum::CountBoth(membership_, kLeaving)); }
 
   // As `hexad recover` does when only the first nodes are left.
-  void FillFromSurvivors(int survivors) {
+  void StartFillingFromSurvivors(int survivors) {
     for (int i = survivors; i < kJoining; ++i) away_.insert(i);
     const NodeOptions& g = joining().options;
     membership_ = node(0).Members();
@@ -92,6 +92,9 @@ class FillTest : public testing::Test {
     for (int i = 0; i < survivors; ++i) node(i).Do(InstallAsked{CallId(2), order});
     order.fill_from = static_cast<uint32_t>(survivors);
     Queue(joining().Do(InstallAsked{CallId(2), order}));
+  }
+  void FillFromSurvivors(int survivors) {
+    StartFillingFromSurvivors(survivors);
     ASSERT_TRUE(Progress().has_value());
     ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
   }
@@ -133,8 +136,11 @@ class FillTest : public testing::Test {
     if (const auto* ask = std::get_if<AskFill>(&effect)) {
       Queue(joining().Do(FillAnswered{ask->question, AnswerOf(*ask)}));
     } else if (const auto* check = std::get_if<CheckFill>(&effect)) {
-      Queue(joining().Do(
-          FillAnswered{check->question, RunFill(joining().store, check->plan).value()}));
+      const auto part = RunFill(joining().store, check->plan);
+      const quorum::Refused corrupt{
+          check->plan.envelope, quorum::RefusalReason::kDamaged, {}, {}, "corrupt"};
+      Queue(joining().Do(part.ok() ? FillAnswered{check->question, *part}
+                                   : FillAnswered{check->question, corrupt}));
     }
   }
   bool RunUntil(const std::function<bool()>& done, int turns = 2000) {

@@ -77,6 +77,25 @@ TEST_F(FillTest, TakesAnotherSourceWhenDigestsDiffer) {
   ExpectSamePages(1);
 }
 
+TEST_F(FillTest, ALearnerWithABadBlockReportsItsOwnDisk) {
+  const auto reported = [&] {
+    return joining().core->Report(joining().now, false).corrupts_writes;
+  };
+  const VersionPlace at = node(0).store.VersionPlaces().front();
+  joining().store.CorruptFutureVersions(at.pg, at.page);
+  StartFilling();
+  ASSERT_TRUE(RunUntil([&] { return Progress()->trouble.starts_with("its own disk corrupted"); }));
+  EXPECT_FALSE(reported());
+  EXPECT_TRUE(RunUntil(reported));
+}
+
+TEST_F(FillTest, AfterALostQuorumABadBlockOfTheNewDiskCostsNoVolume) {
+  const VersionPlace at = node(0).store.VersionPlaces().front();
+  joining().store.CorruptFutureVersions(at.pg, at.page);
+  StartFillingFromSurvivors(1);
+  EXPECT_FALSE(BecomeWhole());
+}
+
 TEST_F(FillTest, SurvivesPartsThatMakeNoSense) {
   Prng prng(25);
   const auto any = [&] { return Lsn(prng.OneIn(4) ? prng.Next() : prng.Below(200)); };

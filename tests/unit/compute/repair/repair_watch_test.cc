@@ -387,6 +387,18 @@ TEST_F(RepairWatchTest, AJoiningDiskThatRunsFullIsGivenUp) {
   EXPECT_EQ(Decision().next, quorum::Redirect(dual, 5, MemberOf(8)).value());
 }
 
+TEST_F(RepairWatchTest, ALearnerThatCorruptsWritesYieldsOnlyToASoundDisk) {
+  const Membership dual = Dual();
+  Silence(6, Minutes(10));
+  Disk(7).corrupts_writes = true;
+  ExpectOnlyWaiting(Reason::kFilling);
+  AddNode(8, "c");
+  Disk(8).corrupts_writes = true;
+  ExpectOnlyWaiting(Reason::kFilling);
+  AddNode(9, "c");
+  EXPECT_EQ(Decision().next, quorum::Redirect(dual, 5, MemberOf(9)).value());
+}
+
 TEST_F(RepairWatchTest, AChangeIsTakenBackAfterAWholeMinute) {
   Filling();
   Plan();

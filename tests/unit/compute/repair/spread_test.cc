@@ -164,6 +164,12 @@ TEST_F(SpreadTest, DoesNotFillASmallDisk) {
   EXPECT_EQ(RunToTheEnd(), 1U);
 }
 
+TEST_F(SpreadTest, MovesNothingToADiskThatCorruptsWrites) {
+  Disk(7).corrupts_writes = true;
+  view_.spread = order_;
+  EXPECT_EQ(RunToTheEnd(), 0U);
+}
+
 TEST_F(SpreadTest, WaitsForAHold) {
   Order(1).held_until = CommitTime(1);
   ExpectPaused(State::kNodeHeld);
