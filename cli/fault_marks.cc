@@ -167,9 +167,13 @@ void NoteHealed(const launcher::Launcher& launcher, const launcher::ProcessNames
   const auto read = launcher::ReadFaults(launcher.dir().fault_journal());
   for (FaultEntry& fault : launcher::NewestOfEach(read.entries)) {
     if (fault.until_ms || fault.what == "kill" || fault.what == "pause") continue;
-    if (std::erase_if(fault.processes, is_healed) + std::erase_if(fault.from, is_healed) > 0) {
-      Append(launcher, fault);
+    const FaultEntry before = fault;
+    std::erase_if(fault.processes, is_healed);
+    std::erase_if(fault.from, is_healed);
+    for (const std::string& name : endpoints) {
+      if (fault.what == "slow" && !Has(fault.healed, name)) fault.healed.push_back(name);
     }
+    if (fault != before) Append(launcher, fault);
   }
 }
 

@@ -33,6 +33,7 @@ void FaultEntryFields(control::JsonValue json, FaultEntry& entry) {
   json.OmittedIf(entry.bytes_per_s == 0, "bytes_per_s", entry.bytes_per_s);
   json.OmittedIf(!entry.one_way, "one_way", entry.one_way);
   json.OmittedIf(entry.due_ms == 0, "due", entry.due_ms);
+  json.OmittedIf(entry.healed.empty(), "healed", entry.healed);
   json.Field("argv", entry.argv);
   json.Field("ended_by", entry.ended_by);
 }

@@ -34,8 +34,9 @@ struct FaultEntry {
   std::vector<std::string> ended_by = {};   // of the command that ended it
   uint64_t jitter_us = 0;                   // slow, as in LinkRule
   uint64_t bytes_per_s = 0;
-  int64_t due_ms = 0;    // with --for: when its timer ends it, in Unix time
-  bool one_way = false;  // cut: only from `processes`
+  int64_t due_ms = 0;                    // with --for: when its timer ends it, in Unix time
+  bool one_way = false;                  // cut: only from `processes`
+  std::vector<std::string> healed = {};  // slow: no longer applies to their links
   friend bool operator==(const FaultEntry&, const FaultEntry&) = default;
 };
 

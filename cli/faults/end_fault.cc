@@ -26,6 +26,7 @@ faults::LinkRule SetBy(const FaultEntry& fault, const faults::Direction& link) {
   const bool is_from = Names(fault.processes, link.first);
   const bool is_to = Names(fault.processes, link.second);
   if (!is_from && !is_to) return {};
+  if (Names(fault.healed, link.first) || Names(fault.healed, link.second)) return {};
   return {.cut = (is_from && Names(fault.from, link.second)) ||
                  (is_to && !fault.one_way && Names(fault.from, link.first)),
           .delay_us = fault.net_us,

@@ -1,5 +1,7 @@
 """Faults that end by themselves, disk faults, and a benchmark that outlasts an outage."""
 import json
+import os
+import signal
 import subprocess
 
 import harness
@@ -45,6 +47,14 @@ class Faults(ClusterTest):
         self.wait_for("the disks to heal", lambda: not self.status()["faults"]["disks"])
         self.wait_until_healthy()
 
+    def test_a_fault_ends_after_its_commands_process_group_is_killed(self):
+        self.start()
+        shell = self.start_child(["sh", "-c", '"$@"; sleep 600', "sh", *self.command("kill", "n1", "--for", "3s")],
+                                 start_new_session=True)
+        self.wait_for("the fault", lambda: self.cluster.states()["n1"] == "down")
+        os.killpg(shell.pid, signal.SIGKILL)
+        self.wait_for("its end", lambda: self.cluster.states()["n1"] == "up")
+
     def test_the_end_of_a_fault_neither_revives_nor_ends_another(self):
         self.start("--faults")
         self.hexad("cut", "az:b")
@@ -52,6 +62,13 @@ class Faults(ClusterTest):
         of_n4 = self.cuts()
         self.hexad("cut", "n3", "--for", "0.5s", "--force")
         self.wait_for("the timed cut to end", lambda: self.cuts() == of_n4)
+        self.hexad("heal")
+
+        self.hexad("slow", "az:b", "--net", "1ms")
+        self.hexad("heal", "n3")
+        delays = self.status()["faults"]["links"]
+        self.hexad("slow", "n3", "--net", "2ms", "--for", "0.5s")
+        self.wait_for("the timed delay to end", lambda: self.status()["faults"]["links"] == delays)
         self.hexad("heal")
 
         self.hexad("disk", "fail", "n1", "--force")
