@@ -320,7 +320,7 @@ absl::Status Run(const Session& session, const ReplicaLagOptions& options) {
   status = bench.Prepare(*launcher, options.replicas);
   std::vector<RateResult> results;
   for (size_t i = 0; i < options.rates.size() && status.ok(); ++i) {
-    auto result = bench.Measure(options.rates[i], options.seconds);
+    auto result = bench.Measure(static_cast<uint32_t>(options.rates[i]), options.seconds);
     status = result.status();
     if (status.ok()) results.push_back(*std::move(result));
   }

@@ -12,7 +12,7 @@ namespace hexad::cli {
 
 struct ReplicaLagOptions {
   uint32_t replicas = 15;
-  std::vector<uint32_t> rates = {100, 1'000, 2'000, 5'000, 10'000};  // commits per second
+  std::vector<uint64_t> rates = {100, 1'000, 2'000, 5'000, 10'000};  // commits per second
   double seconds = 5;                                                // at each rate
   bool force = false;
 };

@@ -2,10 +2,12 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
+#include <cstdlib>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "process/value_syntax.h"
 
@@ -55,6 +57,29 @@ CLI::Option* AddSecondsOption(CLI::App& verb, const std::string& flag, double& s
       ->transform(CLI::Validator(convert, ""))
       ->type_name("DURATION")
       ->capture_default_str();
+}
+
+void AddNumberListOption(CLI::App& verb, const std::string& flag, std::vector<uint64_t>& numbers,
+                         const CLI::Validator& each, const std::string& help) {
+  const auto convert = [each](std::string& text) -> std::string {
+    std::vector<std::string> items = process::SplitList(text);
+    for (std::string& item : items) {
+      if (item.empty()) return "the list has an empty item";
+      if (std::string error = each(item); !error.empty()) return error;
+    }
+    text = absl::StrJoin(items, ",");
+    return "";
+  };
+  const auto store = [&numbers](const std::vector<std::string>& lists) {
+    numbers.clear();
+    for (const std::string& item : process::SplitList(absl::StrJoin(lists, ","))) {
+      numbers.push_back(std::strtoull(item.c_str(), nullptr, 0));
+    }
+  };
+  verb.add_option_function<std::vector<std::string>>(flag, store, help)
+      ->transform(CLI::Validator(convert, ""))
+      ->type_name("LIST")
+      ->default_str(absl::StrJoin(numbers, ","));
 }
 
 // CLI11 processes options in the order of their declaration, so VOLUME comes first.

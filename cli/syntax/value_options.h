@@ -3,8 +3,10 @@
 
 #include <CLI/App.hpp>
 #include <CLI/Validators.hpp>
+#include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace hexad::cli {
 
@@ -15,6 +17,10 @@ CLI::Validator InMegabytes();  // 1GB and 1GB/s become 1000
 // Takes a duration from `least` to `most` seconds; a bare number is seconds.
 CLI::Option* AddSecondsOption(CLI::App& verb, const std::string& flag, double& seconds,
                               std::pair<double, double> least_and_most, const std::string& help);
+
+// Takes a list of numbers. `each` converts and checks one item.
+void AddNumberListOption(CLI::App& verb, const std::string& flag, std::vector<uint64_t>& numbers,
+                         const CLI::Validator& each, const std::string& help);
 
 // Adds --at and --to for `when`, and lets the positional VOLUME, which must exist, set it as
 // VOLUME@WHEN. `flags` has the preferred spelling first.

@@ -66,12 +66,8 @@ void AddTimeTravel(CLI::App& bench, Session& session) {
       "time-travel", "Measure backtracks and clones by log size, and reads of deep clones");
   verb->fallthrough();
   auto options = std::make_shared<TimeTravelBenchOptions>();
-  verb->add_option("--log-mb", options->log_mb,
-                   "Log sizes to measure, in MB unless they have a unit")
-      ->transform(InMegabytes())
-      ->check(CLI::Range(uint64_t{1}, uint64_t{100'000}))
-      ->delimiter(',')
-      ->capture_default_str();
+  AddNumberListOption(*verb, "--log-mb", options->log_mb, InMegabytes() & CLI::Range(1, 100'000),
+                      "Log sizes to measure, in MB unless they have a unit");
   AddHtml(*verb, options->html);
   AddBenchForce(*verb, options->force);
   verb->callback([&session, options] {
@@ -136,10 +132,8 @@ void AddReplicaLag(CLI::App& bench, Session& session) {
   verb->add_option("--replicas", options->replicas, "Number of replicas")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
-  verb->add_option("--rates", options->rates, "Write rates to measure, in commits per second")
-      ->check(CLI::Range(1, 100'000))
-      ->delimiter(',')
-      ->capture_default_str();
+  AddNumberListOption(*verb, "--rates", options->rates, CLI::Range(1, 100'000),
+                      "Write rates to measure, in commits per second");
   AddSecondsOption(*verb, "--seconds", options->seconds, {kShortestRunSeconds, 600},
                    "Duration at each rate");
   AddBenchForce(*verb, options->force);

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/data_folders.h"
 #include "cli/format.h"
 #include "cli/hosts/doctor_hosts.h"
@@ -14,6 +15,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/servers/diagnosis.h"
+#include "process/value_syntax.h"
 
 namespace hexad::cli {
 namespace {
@@ -75,10 +77,12 @@ void AddDoctor(CLI::App& app, Session& session) {
   auto accept = std::make_shared<std::vector<std::string>>();
   verb->add_option("--accept", *accept,
                    "Verify these nodes' data and, if it is intact, allow them to start")
-      ->type_name("NODE...")
-      ->delimiter(',');
+      ->type_name("NODE...");
   verb->callback([&session, accept] {
-    session.run = [&session, accept] { return RunDoctor(session, *accept); };
+    session.run = [&session, accept] {
+      return RunDoctor(session,
+                       accept->empty() ? *accept : process::SplitList(absl::StrJoin(*accept, ",")));
+    };
   });
 }
 

@@ -65,7 +65,8 @@ class KeepsDataTest(harness.ClusterTest):
         self.hexad(*WRITE, "--record-bytes", "4096")
 
     def test_only_the_pages_of_benchmarks_are_overwritten(self):
-        self.hexad("bench", "replica-lag", "--replicas", "1", "--rates", "10", "--seconds", "1")
+        lag = self.json("bench", "replica-lag", "--replicas", "1", "--rates", "10, 20\n30", "--seconds", "0.4")
+        self.assertEqual([row["rate"] for row in lag["rates"]], [10, 20, 30])
         self.hexad(*WRITE, "--volume", "bench-replica-lag")
         self.hexad(*WRITE, "--record-bytes", "2000")  # as bench time-travel fills a new volume
         # The compute writes a clone. Once it is down, only the pages tell.
