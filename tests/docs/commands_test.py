@@ -2,7 +2,7 @@
 """commands_test.py HEXAD PAGE...: runs each page's ```sh blocks verbatim, in one shell in an empty directory.
 
 Each line is a complete command and must succeed. If it ends in "# prints TEXT", one line of its output must be TEXT.
-Blocks without the `sh` tag are not run.
+With HEXAD_LONG_BLOCKS set, it also runs the ```bash blocks, which take minutes.
 """
 import contextlib
 import os
@@ -21,6 +21,7 @@ OUTPUT_PATTERNS = [
     ("hexad disk corrupt", r"flipped 16 bits.*pages of volume bench are equal"),
     ("hexad clone", r"\b0 B copied"),
     ("hexad bench write", r"[1-9][\d,]* MTRs acknowledged, 0 failed, 0 unknown"),
+    ("pgbench -c 4", r"\A(?!.*s, 0\.0 tps).*progress: .*number of failed transactions: 0 "),
     ("for w in 4 6", r"commit +\d.*commit at ack 6 +\d"),
 ]
 
@@ -50,7 +51,8 @@ def scratch_directory(hexad):
 
 
 def commands_in(page):
-    blocks = re.findall(r"^```sh\n(.*?)^```$", page.read_text(encoding="utf-8"), re.M | re.S)
+    tag = "(?:ba)?sh" if os.environ.get("HEXAD_LONG_BLOCKS") else "sh"
+    blocks = re.findall(rf"^```{tag}\n(.*?)^```$", page.read_text(encoding="utf-8"), re.M | re.S)
     return [line for block in blocks for line in block.splitlines() if line.strip()]
 
 

@@ -1,10 +1,13 @@
 """hexad chaos as a command: its report, its refusals, and that it cleans up however it ends."""
+import json
+import pathlib
 import signal
 import subprocess
 
 import harness
 from harness import FAILED, PATIENCE_S, USAGE
 from harness.chaos import ChaosTest
+from harness.cluster import Cluster
 
 
 class Command(ChaosTest):
@@ -37,6 +40,25 @@ class Command(ChaosTest):
                 chaos.send_signal(number)
                 self.assertEqual(chaos.wait(PATIENCE_S), FAILED if number == signal.SIGINT else -number)
             self.wait_until_removed()
+
+    def test_ctrl_c_without_a_quorum_removes_its_server_and_spares_another_cluster(self):
+        other = Cluster(self.command[0])
+        self.addCleanup(other.close)
+        pids = [node["pid"] for node in other.status()["nodes"]]
+        self.options["env"]["HEXAD_DIR"] = other.folder
+        (self.scratch / "scenario.txt").write_text("workload redis\n10min pause az:a,n3\n")
+        chaos = self.enterContext(subprocess.Popen([*self.command, "--scenario", "scenario.txt"], **self.options))
+        self.addCleanup(chaos.kill)
+        harness.wait_for("the pause", lambda: self.is_paused("n3"))
+        chaos.send_signal(signal.SIGINT)
+        self.assertEqual(chaos.wait(PATIENCE_S), FAILED)
+        self.wait_until_removed()
+        self.assertEqual(set(other.states().values()), {"up"})
+        self.assertEqual([node["pid"] for node in other.status()["nodes"]], pids)
+
+    def is_paused(self, node):
+        return any("State:\tT" in pathlib.Path(f"/proc/{json.loads(file.read_text())['pid']}/status").read_text()
+                   for file in self.temporary.glob(f"*/cluster/pids/{node}.json"))
 
 
 if __name__ == "__main__":
