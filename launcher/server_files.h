@@ -11,6 +11,7 @@
 #include "control/base/explain.h"
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::control {
 class JsonValue;
@@ -53,23 +54,11 @@ absl::Status SaveServerRun(const ClusterDir& dir, const std::string& volume, con
 // Empty without standbys, or if the volume has no server.
 std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume);
 
-// The numbers are stored.
-enum class ServerPhase {
-  kIdle,       // the server is stopped, about to start, or another supervisor's
-  kNoStorage,  // it should start, but this candidate reaches no quorum
-  kFailed,     // the last start failed
-  kStarting,   // also during the server's own crash recovery
-  kServing,
-  kUnresponsive,
-  kStopping,
-  kStopOverdue,
-};
-
 struct SupervisorReport {
   std::string candidate = {};
   pid_t pid = 0;
   uint64_t generation = 0;
-  ServerPhase phase = ServerPhase::kIdle;
+  servers::ServerPhase phase = servers::ServerPhase::kIdle;
   bool has_storage = true;
   pid_t mount = 0;               // that it supervises
   control::Story failure = {};   // of the last start, until one succeeds

@@ -16,24 +16,24 @@ std::string ServerTitle(const SavedServer& server) {
   return absl::StrCat(server.spec.engine, " on volume ", server.volume);
 }
 
-void DescribeRunningServer(const SavedServer& server, ServerPhase phase,
+void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase,
                            control::ServerStatus& status) {
   const std::string logs = control::Command({"logs", server.volume});
-  if (phase == ServerPhase::kServing) {
+  if (phase == servers::ServerPhase::kServing) {
     status.state = "up";
-  } else if (phase == ServerPhase::kUnresponsive) {
+  } else if (phase == servers::ServerPhase::kUnresponsive) {
     status.state = "unresponsive";
     status.problems.push_back(
         {ServerTitle(server) + " does not respond",
          "it hangs or waits for storage; its supervisor restarts it if it hangs",
          absl::StrCat(logs, ", or ", control::Command({"kill", server.volume}))});
-  } else if (phase == ServerPhase::kStopOverdue) {
+  } else if (phase == servers::ServerPhase::kStopOverdue) {
     status.state = "stopping";
     status.problems.push_back({ServerTitle(server) + " has not exited after its stop signal",
                                "it is killed after 30 s, which loses no acknowledged write",
                                control::Command({"kill", server.volume})});
   } else {
-    status.state = phase == ServerPhase::kStopping ? "stopping" : "starting";
+    status.state = phase == servers::ServerPhase::kStopping ? "stopping" : "starting";
     status.problems.push_back({absl::StrCat(ServerTitle(server), " is ", status.state),
                                "it does not accept clients now", logs});
   }
@@ -135,7 +135,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     status.state = mount.serves.empty() && reports.empty() ? "paused" : "stopping";
     return;
   }
-  ServerPhase phase = ServerPhase::kIdle;
+  servers::ServerPhase phase = servers::ServerPhase::kIdle;
   control::Story failure;
   for (const SupervisorReport& report : reports) {
     const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
@@ -144,11 +144,12 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     if (failure.what.empty()) failure = report.failure;
     if (!report.incident.what.empty()) status.notes.push_back(report.incident);
   }
-  if (!failure.what.empty() && phase != ServerPhase::kServing) status.problems.push_back(failure);
+  if (!failure.what.empty() && phase != servers::ServerPhase::kServing)
+    status.problems.push_back(failure);
   if (mount.serves.empty()) {
     if (!status.stopped) status.problems.push_back(WhyServerIsDown(*server, mount, reports));
   } else if (mount.state == ProcessState::kPaused) {
-    DescribeRunningServer(*server, ServerPhase::kUnresponsive, status);
+    DescribeRunningServer(*server, servers::ServerPhase::kUnresponsive, status);
   } else if (reports.empty()) {
     status.state = "unsupervised";
   } else {

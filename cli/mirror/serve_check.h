@@ -1,4 +1,4 @@
-// What `hexad serve` checks before it starts a server (launcher/servers/start_check.h).
+// What `hexad serve` checks before it starts a server (servers/start_check.h).
 #pragma once
 
 #include <stop_token>

@@ -34,10 +34,11 @@ class StartWatch {
     for (const SupervisorReport& report : LoadReports(local_.dir(), volume)) {
       if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
       if (report.generation != server.spec.run_generation()) continue;
-      if (report.phase == ServerPhase::kFailed && is_down) {
+      if (report.phase == servers::ServerPhase::kFailed && is_down) {
         return control::Failed(absl::StatusCode::kFailedPrecondition, report.failure);
       }
-      if (report.phase == ServerPhase::kServing && report.mount == mount.process.pid && !is_down) {
+      if (report.phase == servers::ServerPhase::kServing && report.mount == mount.process.pid &&
+          !is_down) {
         return Confirm(server, report.mount);
       }
     }
@@ -119,7 +120,7 @@ absl::Status AwaitServer(const LocalCluster& local, const std::string& volume, p
   StartWatch watch(local, **engine, earlier);
   return control::WaitUntil(
       {absl::StrCat((*engine)->title, " to accept connections at ", server->address()),
-       SupervisorCore::kStartTimeout, control::Command({"logs", volume}),
+       servers::SupervisorCore::kStartTimeout, control::Command({"logs", volume}),
        local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         server = LoadServer(local.dir(), volume);

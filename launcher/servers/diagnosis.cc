@@ -122,7 +122,7 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
     const bool is_up = std::ranges::any_of(LoadReports(dir, volume), [&](const auto& report) {
-      return report.phase == ServerPhase::kServing &&
+      return report.phase == servers::ServerPhase::kServing &&
              report.generation == server->spec.run_generation();
     });
     const Engine* engine = FindEngine(server->spec.engine);

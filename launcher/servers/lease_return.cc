@@ -23,7 +23,7 @@ absl::Status LeaseReturn::Send(const control::Connections& nodes, const std::str
     if (!cluster.ok()) return cluster.status();
     return (*cluster)->ReturnLease(volume, epoch);
   });
-  await(SupervisorCore::kStandbyDelay);
+  await(servers::SupervisorCore::kStandbyDelay);
   return result;
 }
 

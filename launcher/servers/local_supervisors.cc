@@ -11,8 +11,8 @@
 #include "launcher/machine/restart_loop.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
-#include "launcher/servers/supervisor_core.h"
 #include "process/write_file.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 namespace {
@@ -155,9 +155,9 @@ absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNa
 
 absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
   constexpr control::Millis kTimeout =
-      SupervisorCore::kStopTimeout + 2 * SupervisorCore::kFlushTimeout;
-  const auto overdue =
-      std::chrono::steady_clock::now() + SupervisorCore::kStopTimeout - control::Millis(1'000);
+      servers::SupervisorCore::kStopTimeout + 2 * servers::SupervisorCore::kFlushTimeout;
+  const auto overdue = std::chrono::steady_clock::now() + servers::SupervisorCore::kStopTimeout -
+                       control::Millis(1'000);
   std::vector<Mount> running = stop.mounts;
   const auto is_down = [](const ProcessIdentity& one) {
     return StateOf(one) == ProcessState::kDown;

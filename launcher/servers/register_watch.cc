@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "launcher/servers/supervisor_core.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 
@@ -36,7 +36,8 @@ void RegisterWatch::Refresh() {
 
 bool RegisterWatch::has_storage() const {
   constexpr std::chrono::milliseconds kValidFor{2'500};
-  static_assert(kValidFor < SupervisorCore::kStallTimeout, "an outage must not look like a hang");
+  static_assert(kValidFor < servers::SupervisorCore::kStallTimeout,
+                "an outage must not look like a hang");
   const absl::MutexLock lock(&mutex_);
   return Clock::now() - responded_ < kValidFor;
 }

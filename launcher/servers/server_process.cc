@@ -293,28 +293,28 @@ void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
   if (const auto greeting = probe_->Poll()) {
     probe_.reset();
     startup_probes_.Knocked(now, log_bytes);
-    health_ = ServerHealth::kSilent;
-    if (greeting == Greeting::kServes) health_ = ServerHealth::kServing;
-    if (greeting == Greeting::kNotYet) health_ = ServerHealth::kRecovering;
+    health_ = servers::ServerHealth::kSilent;
+    if (greeting == Greeting::kServes) health_ = servers::ServerHealth::kServing;
+    if (greeting == Greeting::kNotYet) health_ = servers::ServerHealth::kRecovering;
     if (greeting == Greeting::kNotYet && eager_probes_ > 0) --eager_probes_;
   } else if (now - probe_sent_ >= kProbeInterval) {
     const bool is_idle = !idle_mark_.empty() && idle_mark_ == IdleMark();
-    health_ = is_idle ? ServerHealth::kStalled : ServerHealth::kSilent;
+    health_ = is_idle ? servers::ServerHealth::kStalled : servers::ServerHealth::kSilent;
   }
 }
 
-ServerHealth ServerProcess::CheckHealth(bool has_served) {
+servers::ServerHealth ServerProcess::CheckHealth(bool has_served) {
   if (has_served) NoteEpoch();
   const ProcessState state = StateOf(mount_);
-  if (state == ProcessState::kPaused) return ServerHealth::kFrozen;
-  if (state == ProcessState::kDown) return ServerHealth::kSilent;
+  if (state == ProcessState::kPaused) return servers::ServerHealth::kFrozen;
+  if (state == ProcessState::kDown) return servers::ServerHealth::kSilent;
   ResumeChildren();
   const size_t log_bytes = FileBytes(log_);
   const bool has_logged = std::exchange(log_bytes_, log_bytes) != log_bytes;
   PollProbe(has_served, log_bytes);
-  if (health_ == ServerHealth::kServing) NoteEpoch();
-  const bool progresses = !has_served && has_logged && health_ != ServerHealth::kServing;
-  return progresses ? ServerHealth::kRecovering : health_;
+  if (health_ == servers::ServerHealth::kServing) NoteEpoch();
+  const bool progresses = !has_served && has_logged && health_ != servers::ServerHealth::kServing;
+  return progresses ? servers::ServerHealth::kRecovering : health_;
 }
 
 void ServerProcess::Resume() const {

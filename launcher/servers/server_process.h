@@ -15,8 +15,8 @@
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/probe.h"
-#include "launcher/servers/supervisor_core.h"
 #include "quorum/base/types.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 
@@ -58,7 +58,7 @@ class ServerProcess {
   // For a start that clients wait for. A log line would otherwise be the only hint that it is ready.
   void ProbeEagerly() { eager_probes_ = 25; }
   // Never blocks.
-  ServerHealth CheckHealth(bool has_served);
+  servers::ServerHealth CheckHealth(bool has_served);
 
   void Stop();
   void StopMount();  // REQUIRES: it runs with --stop-signal. Unlike Stop, this also ends a standby.
@@ -93,7 +93,7 @@ class ServerProcess {
   KnockTimes startup_probes_{Clock::now()};
   int eager_probes_ = 0;  // that a starting server may still reject and log
   size_t log_bytes_ = 0;
-  ServerHealth health_ = ServerHealth::kRecovering;
+  servers::ServerHealth health_ = servers::ServerHealth::kRecovering;
 };
 
 }  // namespace hexad::launcher

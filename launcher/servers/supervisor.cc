@@ -27,12 +27,12 @@
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
-#include "launcher/servers/supervisor_core.h"
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/starter.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
 #include "process/write_file.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 namespace {
@@ -70,7 +70,7 @@ class SupervisorLoop {
       if (absl::Status followed = FollowCluster(); !followed.ok()) return followed;
       if (process_ != nullptr && process_->HasExited()) HandleExit();
       const bool is_exiting = local_.options().interrupted();
-      ServerObservation seen = Observe();
+      servers::ServerObservation seen = Observe();
       seen.should_run = !server_.spec.stopped && !is_exiting;
       if (seen.holder != Holder::kNobody) start_check_.NoteRunning(MonotonicMillis());
       const Action action = core_.Step(seen, MonotonicMillis());
@@ -79,15 +79,16 @@ class SupervisorLoop {
       Publish(seen);
       if (is_exiting && process_ == nullptr) return absl::OkStatus();
       if (seen.is_preferred) Warn(process::RotateLog(dir().log_file(volume_)));
-      const bool is_changing = action != Action::kNone || core_.phase() == ServerPhase::kStarting ||
-                               core_.phase() == ServerPhase::kStopping;
+      const bool is_changing = action != Action::kNone ||
+                               core_.phase() == servers::ServerPhase::kStarting ||
+                               core_.phase() == servers::ServerPhase::kStopping;
       std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
     }
   }
 
  private:
-  using Action = SupervisorCore::Action;
-  using Holder = ServerObservation::Holder;
+  using Action = servers::SupervisorCore::Action;
+  using Holder = servers::ServerObservation::Holder;
 
   ClusterDir& dir() { return local_.dir(); }
 
@@ -142,16 +143,17 @@ class SupervisorLoop {
 
   // The candidate that started the server is responsible for it. While that one is down or paused, the
   // first of the others is.
-  ServerObservation Observe() {
+  servers::ServerObservation Observe() {
     // The reverse of the order of writing, so that neither run nor spec is older than the mount.
     const Mount mount = DescribeMount(dir(), volume_);
     ServerRun run = LoadServerRun(dir(), volume_);
     FollowSpec();
     const std::vector<SupervisorReport> reports = LoadReports(dir(), volume_);
-    ServerObservation seen{.generation = server_.spec.run_generation(),
-                           .has_storage = watch_->has_storage()};
+    servers::ServerObservation seen{.generation = server_.spec.run_generation(),
+                                    .has_storage = watch_->has_storage()};
     std::string responsible = reports.empty() ? candidate_ : reports.front().candidate;
-    bool suspects_outage = core_.start_failed() || core_.phase() == ServerPhase::kUnresponsive;
+    bool suspects_outage =
+        core_.start_failed() || core_.phase() == servers::ServerPhase::kUnresponsive;
     for (const SupervisorReport& report : reports) {
       if (report.candidate == run.candidate) responsible = run.candidate;
       if (report.candidate != candidate_ && report.has_storage) seen.peer_has_storage = true;
@@ -168,7 +170,7 @@ class SupervisorLoop {
       peer_process_.reset();
       seen.health = process_->CheckHealth(run.has_served);
       seen.has_lease = process_->has_lease();
-      if (seen.health == ServerHealth::kServing && !std::exchange(run.has_served, true)) {
+      if (seen.health == servers::ServerHealth::kServing && !std::exchange(run.has_served, true)) {
         Warn(SaveServerRun(dir(), volume_, run));
         Warn(EndInjectedFaults(dir(), volume_));
       }
@@ -206,13 +208,13 @@ class SupervisorLoop {
         absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
         ExplainMountExit(process_->mount().pid, log), control::Command({"logs", volume_})};
     Log(story.what);
-    if (why != SupervisorCore::Exit::kStopped) ReturnLease(*process_);
+    if (why != servers::SupervisorCore::Exit::kStopped) ReturnLease(*process_);
     process_.reset();
-    if (core_.phase() == ServerPhase::kFailed) {
+    if (core_.phase() == servers::ServerPhase::kFailed) {
       report_.failure = refusal.ok() ? story : control::StoryOf(refusal);
       if (refusal.ok())
         report_.failure.next = NextAfterFailedStart(engine, volume_, server_.spec.use_reserve);
-    } else if (why != SupervisorCore::Exit::kStopped) {
+    } else if (why != servers::SupervisorCore::Exit::kStopped) {
       report_.incident = story;
       incident_until_ = MonotonicMillis() + kIncidentShownFor;
     }
@@ -273,7 +275,7 @@ class SupervisorLoop {
   }
 
   // A server gets its stop signal only after the endpoint has stopped sending it clients.
-  void TellEndpoint(const ServerObservation& seen) {
+  void TellEndpoint(const servers::ServerObservation& seen) {
     if (process_ == nullptr) stops_after_drain_ = false;
     if (stops_after_drain_) {
       stops_after_drain_ = !link_.Drain();
@@ -281,9 +283,9 @@ class SupervisorLoop {
       return;
     }
     // A busy server keeps its clients: one of them may want to end a long Redis script.
-    const bool is_busy =
-        core_.phase() == ServerPhase::kUnresponsive && seen.health == ServerHealth::kSilent;
-    const bool is_ready = core_.phase() == ServerPhase::kServing || is_busy;
+    const bool is_busy = core_.phase() == servers::ServerPhase::kUnresponsive &&
+                         seen.health == servers::ServerHealth::kSilent;
+    const bool is_ready = core_.phase() == servers::ServerPhase::kServing || is_busy;
     if (!is_ready || !server_.spec.endpoint.exists()) return link_.Withdraw();
     link_.Offer({.generation = seen.run_generation,
                  .port = server_.spec.server_port(),
@@ -296,7 +298,7 @@ class SupervisorLoop {
     }
   }
 
-  void Publish(const ServerObservation& seen) {
+  void Publish(const servers::ServerObservation& seen) {
     report_.generation = seen.generation;
     report_.phase = core_.phase();
     report_.has_storage = seen.has_storage;
@@ -319,11 +321,11 @@ class SupervisorLoop {
   const std::string volume_;
   const std::string candidate_;
   SavedServer server_;
-  StartCheck start_check_;
+  servers::StartCheck start_check_;
   endpoint::BackendLink link_;
   bool stops_after_drain_ = false;
   control::Millis restart_endpoint_at_{};
-  SupervisorCore core_;
+  servers::SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
   std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for

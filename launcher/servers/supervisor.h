@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "launcher/local_cluster.h"
-#include "launcher/servers/start_check.h"
+#include "servers/start_check.h"
 
 namespace hexad::launcher {
 
@@ -16,7 +16,7 @@ struct SupervisorOptions {
   // Started by a command that has prepared the server's files. It exits instead of waiting if the
   // candidate already has a supervisor.
   bool detached = false;
-  StartCheck::Function check = {};
+  servers::StartCheck::Function check = {};
 };
 
 // Runs until it is interrupted, and then stops the server if it is responsible for it.

@@ -26,6 +26,7 @@ hexad_unit_tests_link(launcher hexad_launcher)
 hexad_unit_tests_link(process hexad_process hexad_metrics hexad_topology)
 hexad_unit_tests_link(proto hexad_control hexad_storage_node_host)
 hexad_unit_tests_link(replication hexad_replication hexad_storage_node_memory)
+hexad_unit_tests_link(servers hexad_servers)
 hexad_unit_tests_link(storage-node hexad_storage_node_host)
 
 foreach(test sql_session sql_types)

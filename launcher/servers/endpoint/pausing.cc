@@ -9,15 +9,15 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/local_supervisors.h"
-#include "launcher/servers/supervisor_core.h"
 #include "process/write_file.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 namespace {
 
 control::Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
   return {"the server of volume " + volume + " to finish pausing or waking",
-          SupervisorCore::kStopTimeout + 3 * SupervisorCore::kFlushTimeout,
+          servers::SupervisorCore::kStopTimeout + 3 * servers::SupervisorCore::kFlushTimeout,
           control::Command({"logs", volume}), local.options().interrupted};
 }
 

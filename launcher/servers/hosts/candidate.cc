@@ -26,10 +26,10 @@
 #include "launcher/servers/mount_exit.h"
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/renewal.h"
-#include "launcher/servers/supervisor_core.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
 #include "process/tls/program_tls.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 namespace {
@@ -64,7 +64,7 @@ class CandidateLoop {
       if (run_) log_.Relay();
       if (run_) start_check_.NoteRunning(MonotonicMillis());
       if (run_ && run_->process->HasExited()) HandleExit();
-      ServerObservation seen = Observe();
+      servers::ServerObservation seen = Observe();
       seen.should_run =
           !spec_.stopped && !is_exiting && MonotonicMillis() >= held_until_ && MayRunHere();
       StepEndpoint(is_exiting, seen);
@@ -72,14 +72,15 @@ class CandidateLoop {
       Execute(action);
       Publish();
       if (run_ && MonotonicMillis() >= next_check_) CheckHost(*run_);
-      const bool is_changing = action != Action::kNone || core_.phase() == ServerPhase::kStarting ||
-                               core_.phase() == ServerPhase::kStopping || endpoint_.delays_stop();
+      const bool is_changing =
+          action != Action::kNone || core_.phase() == servers::ServerPhase::kStarting ||
+          core_.phase() == servers::ServerPhase::kStopping || endpoint_.delays_stop();
       std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
     }
   }
 
  private:
-  using Action = SupervisorCore::Action;
+  using Action = servers::SupervisorCore::Action;
   using Phase = control::CandidatePhase;
 
   struct MountRun {
@@ -138,22 +139,22 @@ class CandidateLoop {
     return notice.empty();
   }
 
-  ServerObservation Observe() {
-    watch_.RequireWriteQuorum(core_.phase() == ServerPhase::kUnresponsive);
-    ServerObservation seen{.generation = revision_, .has_storage = watch_.has_storage()};
+  servers::ServerObservation Observe() {
+    watch_.RequireWriteQuorum(core_.phase() == servers::ServerPhase::kUnresponsive);
+    servers::ServerObservation seen{.generation = revision_, .has_storage = watch_.has_storage()};
     if (!run_) return seen;
     ServerProcess& process = *run_->process;
     if (run_->stage == MountRun::Stage::kStandby && HasTakenOver(process))
       run_->stage = MountRun::Stage::kStarted;
     if (run_->stage == MountRun::Stage::kStandby) {
       const bool is_paused = StateOf(process.mount()) == ProcessState::kPaused;
-      seen.health = is_paused ? ServerHealth::kFrozen : ServerHealth::kStandby;
+      seen.health = is_paused ? servers::ServerHealth::kFrozen : servers::ServerHealth::kStandby;
     } else {
       process.NoteEpoch();
       seen.health = process.CheckHealth(run_->stage == MountRun::Stage::kServed);
     }
-    if (seen.health == ServerHealth::kServing) run_->stage = MountRun::Stage::kServed;
-    seen.holder = ServerObservation::Holder::kUs;
+    if (seen.health == servers::ServerHealth::kServing) run_->stage = MountRun::Stage::kServed;
+    seen.holder = servers::ServerObservation::Holder::kUs;
     seen.run_generation = run_->revision;
     seen.has_served = run_->stage == MountRun::Stage::kServed;
     seen.has_lease = true;
@@ -161,13 +162,13 @@ class CandidateLoop {
   }
 
   // The endpoint can pause the server, and can delay a stop until its clients have left.
-  void StepEndpoint(bool is_exiting, ServerObservation& seen) {
+  void StepEndpoint(bool is_exiting, servers::ServerObservation& seen) {
     OwnServer own{.is_exiting = is_exiting};
     if (run_ && run_->stage != MountRun::Stage::kStandby) {
       ServerProcess& process = *run_->process;
       own.has_volume = true;
-      own.is_ready =
-          core_.phase() == ServerPhase::kServing || core_.phase() == ServerPhase::kUnresponsive;
+      own.is_ready = core_.phase() == servers::ServerPhase::kServing ||
+                     core_.phase() == servers::ServerPhase::kUnresponsive;
       if (own.is_ready) own.pids = process.Pids();
       own.must_stop = !seen.should_run || seen.run_generation != seen.generation;
       own.port = process.serving().port;
@@ -188,7 +189,7 @@ class CandidateLoop {
           PortIsFree(serving.port)
               ? ""
               : absl::StrCat("port ", serving.port, " is in use, so this host cannot take over");
-    } else if (core_.phase() == ServerPhase::kServing) {
+    } else if (core_.phase() == servers::ServerPhase::kServing) {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
@@ -218,17 +219,20 @@ class CandidateLoop {
                          ? core_.Fenced(MonotonicMillis())
                          : core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
     report_.notice.clear();
-    if (why == SupervisorCore::Exit::kStopped && run.stage == MountRun::Stage::kStandby) return;
+    if (why == servers::SupervisorCore::Exit::kStopped && run.stage == MountRun::Stage::kStandby)
+      return;
     control::Story story{absl::StrCat(process.engine().title, " on volume ", options_.volume, " ",
                                       DescribeExit(why)),
                          ExplainMountExit(process.mount().pid, "its log says: " + last_lines),
                          control::CandidateLogCommand(options_.advertise, options_.volume)};
-    if (why == SupervisorCore::Exit::kStopped) return Log(story.what);
+    if (why == servers::SupervisorCore::Exit::kStopped) return Log(story.what);
     Warn("lease", lease_return_.Send(nodes_, options_.volume, process));
     // Two standbys can open the volume at once, and one of them loses.
-    if (why == SupervisorCore::Exit::kFenced && run.stage != MountRun::Stage::kServed) return;
+    if (why == servers::SupervisorCore::Exit::kFenced && run.stage != MountRun::Stage::kServed)
+      return;
     if (const int port = process.serving().port;
-        why == SupervisorCore::Exit::kStartFailed && HasTakenOver(process) && !PortIsFree(port)) {
+        why == servers::SupervisorCore::Exit::kStartFailed && HasTakenOver(process) &&
+        !PortIsFree(port)) {
       story.why = absl::StrCat("port ", port, " is in use by ", WhoListensOn(port));
       story.next = "choose another one: " +
                    control::Command({process.engine().name, options_.volume, "--port", "PORT"});
@@ -240,7 +244,7 @@ class CandidateLoop {
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
     metrics_.CountFailure();
-    if (core_.phase() == ServerPhase::kFailed) {
+    if (core_.phase() == servers::ServerPhase::kFailed) {
       report_.failure = std::move(story);
       endpoint_.NoteFailedStart();
     } else {
@@ -283,16 +287,17 @@ class CandidateLoop {
   }
 
   Phase CurrentPhase() const {
-    if (!run_) return core_.phase() == ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
+    if (!run_)
+      return core_.phase() == servers::ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
     if (run_->stage == MountRun::Stage::kStandby) return Phase::kStandby;
     if (endpoint_.delays_stop()) return Phase::kStopping;
     switch (core_.phase()) {
-      case ServerPhase::kServing:
+      case servers::ServerPhase::kServing:
         return Phase::kServing;
-      case ServerPhase::kUnresponsive:
+      case servers::ServerPhase::kUnresponsive:
         return Phase::kUnresponsive;
-      case ServerPhase::kStopping:
-      case ServerPhase::kStopOverdue:
+      case servers::ServerPhase::kStopping:
+      case servers::ServerPhase::kStopOverdue:
         return Phase::kStopping;
       default:
         return Phase::kStarting;
@@ -335,8 +340,8 @@ class CandidateLoop {
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
   HostEndpoint endpoint_{options_, nodes_, launcher_.say};
-  StartCheck start_check_{options_.check};
-  SupervisorCore core_;
+  servers::StartCheck start_check_{options_.check};
+  servers::SupervisorCore core_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;
   bool knows_spec_ = false;

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "launcher/servers/start_check.h"
 #include "process/cache_settings.h"
+#include "servers/start_check.h"
 
 namespace hexad::launcher {
 
@@ -20,7 +20,7 @@ struct CandidateOptions {
   std::string state_dir = {};    // private to this candidate; it need not survive a reboot
   std::string listen = {};       // HOST:PORT of the mount's gRPC service; empty: any port
   std::string metrics = {};      // HOST:PORT; empty: none
-  StartCheck::Function check = {};
+  servers::StartCheck::Function check = {};
   process::CacheSettings cache = {};  // the server's own sizes override these
 };
 

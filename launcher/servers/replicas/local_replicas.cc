@@ -148,7 +148,7 @@ class ReplicaLoop {
   bool PrimaryServes() const {
     const ServerRun run = LoadServerRun(local_.dir(), id_.volume);
     return run.generation == server_.spec.run_generation() && run.has_served &&
-           std::ranges::count(LoadReports(local_.dir(), id_.volume), ServerPhase::kServing,
+           std::ranges::count(LoadReports(local_.dir(), id_.volume), servers::ServerPhase::kServing,
                               &SupervisorReport::phase) > 0;
   }
 

@@ -1,11 +1,11 @@
-#include "launcher/servers/supervisor_core.h"
+#include "servers/supervisor_core.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <cstdint>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 class Supervision : public testing::Test {
@@ -194,4 +194,4 @@ TEST_F(Supervision, ASecondSupervisorActsOnlyOnAVacantVolume) {
 }
 
 }  // namespace
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -1,6 +1,6 @@
-#include "launcher/servers/start_check.h"
+#include "servers/start_check.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 bool StartCheck::HasResult() const {
   return result_.valid() && result_.wait_for(Time::zero()) == std::future_status::ready;
@@ -29,4 +29,4 @@ void StartCheck::NoteRunning(Time now) {
   failover_until_ = now + kRecent;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -1,11 +1,11 @@
-#include "launcher/servers/supervisor_core.h"
+#include "servers/supervisor_core.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "quorum/base/check.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 SupervisorCore::Action SupervisorCore::Step(const ServerObservation& seen, Time now) {
   INVARIANT(now >= last_step_);
@@ -139,4 +139,4 @@ const char* DescribeExit(SupervisorCore::Exit why) {
   return "";
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -11,9 +11,19 @@
 #include <cstdint>
 #include <optional>
 
-#include "launcher/server_files.h"
+namespace hexad::servers {
 
-namespace hexad::launcher {
+// The numbers are stored.
+enum class ServerPhase {
+  kIdle,       // the server is stopped, about to start, or another supervisor's
+  kNoStorage,  // it should start, but this candidate reaches no quorum
+  kFailed,     // the last start failed
+  kStarting,   // also during the server's own crash recovery
+  kServing,
+  kUnresponsive,
+  kStopping,
+  kStopOverdue,
+};
 
 enum class ServerHealth {
   kServing,
@@ -101,4 +111,4 @@ class SupervisorCore {
 // Completes "The server ...".
 const char* DescribeExit(SupervisorCore::Exit why);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

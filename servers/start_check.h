@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class StartCheck {
  public:
@@ -45,4 +45,4 @@ class StartCheck {
   Time failover_until_{};
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

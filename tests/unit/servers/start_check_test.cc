@@ -1,11 +1,11 @@
-#include "launcher/servers/start_check.h"
+#include "servers/start_check.h"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 using Time = StartCheck::Time;
@@ -48,4 +48,4 @@ TEST(StartCheckTest, AsksOncePerStart) {
 }
 
 }  // namespace
-}  // namespace hexad::launcher
+}  // namespace hexad::servers
