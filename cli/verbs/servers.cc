@@ -22,9 +22,9 @@
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/local_site.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
-#include "launcher/servers/supervisor.h"
 #include "process/cache_flags.h"
 
 namespace hexad::cli {

@@ -1,15 +1,15 @@
-// The clock and intervals that the local supervisor and a host's candidate share.
+// The clock and intervals that supervisors, replicas and endpoints share.
 #pragma once
 
 #include <chrono>
 
 #include "control/base/wait.h"
+#include "servers/supervisor.h"
 
 namespace hexad::launcher {
 
-inline constexpr control::Millis kSteadyTick{100};
-inline constexpr control::Millis kTransitionTick{10};
-inline constexpr control::Millis kIncidentShownFor{600'000};
+inline constexpr control::Millis kSteadyTick = servers::Supervisor::kSteadyTick;
+inline constexpr control::Millis kTransitionTick = servers::Supervisor::kTransitionTick;
 
 inline control::Millis MonotonicMillis() {
   return std::chrono::duration_cast<control::Millis>(

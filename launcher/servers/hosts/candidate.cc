@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,7 +14,6 @@
 #include "absl/strings/str_replace.h"
 #include "control/servers/candidates.h"
 #include "control/servers/cluster_file_watch.h"
-#include "control/volume_role.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
@@ -29,10 +27,14 @@
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
 #include "process/tls/program_tls.h"
-#include "servers/supervisor_core.h"
+#include "servers/supervisor.h"
 
 namespace hexad::launcher {
 namespace {
+
+using servers::ServerHealth;
+using servers::ServerObservation;
+using servers::ServerPhase;
 
 constexpr control::Millis kHostCheckInterval{2'000};
 
@@ -47,36 +49,15 @@ std::string ReadAllServerSecrets(const CandidateOptions& options) {
   return all;
 }
 
-class CandidateLoop {
+class HostSite final : public servers::ServerSite {
  public:
-  CandidateLoop(CandidateOptions options, LauncherOptions launcher, control::Connections nodes,
-                CandidateMetrics& metrics)
+  HostSite(CandidateOptions options, LauncherOptions launcher, control::Connections nodes,
+           CandidateMetrics& metrics)
       : options_(std::move(options)),
         launcher_(std::move(launcher)),
         nodes_(std::move(nodes)),
-        metrics_(metrics) {}
-
-  void Run() {
+        metrics_(metrics) {
     Warn("signals", WatchMountExits());
-    for (bool is_exiting = false; !is_exiting || run_.has_value();) {
-      is_exiting = launcher_.interrupted();
-      FollowRegister();
-      if (run_) log_.Relay();
-      if (run_) start_check_.NoteRunning(MonotonicMillis());
-      if (run_ && run_->process->HasExited()) HandleExit();
-      servers::ServerObservation seen = Observe();
-      seen.should_run =
-          !spec_.stopped && !is_exiting && MonotonicMillis() >= held_until_ && MayRunHere();
-      StepEndpoint(is_exiting, seen);
-      const Action action = core_.Step(seen, MonotonicMillis());
-      Execute(action);
-      Publish();
-      if (run_ && MonotonicMillis() >= next_check_) CheckHost(*run_);
-      const bool is_changing =
-          action != Action::kNone || core_.phase() == servers::ServerPhase::kStarting ||
-          core_.phase() == servers::ServerPhase::kStopping || endpoint_.delays_stop();
-      std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
-    }
   }
 
  private:
@@ -103,6 +84,12 @@ class CandidateLoop {
       Log(control::StoryOf(status));
   }
 
+  absl::Status Follow() override {
+    FollowRegister();
+    if (run_) log_.Relay();
+    return absl::OkStatus();
+  }
+
   // Generations start again after a drop, so the core gets a number that changes with every spec.
   void FollowRegister() {
     const std::optional<absl::Status> read = watch_.last_read();
@@ -125,7 +112,9 @@ class CandidateLoop {
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
-    if (!report_.failure.what.empty()) NoteIncident(report_.failure);  // it explains a rollback
+    if (report_.failure.what.empty()) return;
+    earlier_failure_ = report_.failure;
+    earlier_failure_until_ = MonotonicMillis() + servers::Supervisor::kIncidentShownFor;
   }
 
   // A server that runs is not stopped: its host may only be the last to get a new bundle.
@@ -139,22 +128,30 @@ class CandidateLoop {
     return notice.empty();
   }
 
-  servers::ServerObservation Observe() {
-    watch_.RequireWriteQuorum(core_.phase() == servers::ServerPhase::kUnresponsive);
-    servers::ServerObservation seen{.generation = revision_, .has_storage = watch_.has_storage()};
+  ServerObservation Observe(ServerPhase phase, bool /*start_failed*/, bool is_exiting) override {
+    watch_.RequireWriteQuorum(phase == ServerPhase::kUnresponsive);
+    ServerObservation seen = ObserveRun();
+    seen.should_run =
+        !spec_.stopped && !is_exiting && MonotonicMillis() >= held_until_ && MayRunHere();
+    StepEndpoint(phase, is_exiting, seen);
+    return seen;
+  }
+
+  ServerObservation ObserveRun() {
+    ServerObservation seen{.generation = revision_, .has_storage = watch_.has_storage()};
     if (!run_) return seen;
     ServerProcess& process = *run_->process;
     if (run_->stage == MountRun::Stage::kStandby && HasTakenOver(process))
       run_->stage = MountRun::Stage::kStarted;
     if (run_->stage == MountRun::Stage::kStandby) {
       const bool is_paused = StateOf(process.mount()) == ProcessState::kPaused;
-      seen.health = is_paused ? servers::ServerHealth::kFrozen : servers::ServerHealth::kStandby;
+      seen.health = is_paused ? ServerHealth::kFrozen : ServerHealth::kStandby;
     } else {
       process.NoteEpoch();
       seen.health = process.CheckHealth(run_->stage == MountRun::Stage::kServed);
     }
-    if (seen.health == servers::ServerHealth::kServing) run_->stage = MountRun::Stage::kServed;
-    seen.holder = servers::ServerObservation::Holder::kUs;
+    if (seen.health == ServerHealth::kServing) run_->stage = MountRun::Stage::kServed;
+    seen.holder = ServerObservation::Holder::kUs;
     seen.run_generation = run_->revision;
     seen.has_served = run_->stage == MountRun::Stage::kServed;
     seen.has_lease = true;
@@ -162,13 +159,12 @@ class CandidateLoop {
   }
 
   // The endpoint can pause the server, and can delay a stop until its clients have left.
-  void StepEndpoint(bool is_exiting, servers::ServerObservation& seen) {
+  void StepEndpoint(ServerPhase phase, bool is_exiting, ServerObservation& seen) {
     OwnServer own{.is_exiting = is_exiting};
     if (run_ && run_->stage != MountRun::Stage::kStandby) {
       ServerProcess& process = *run_->process;
       own.has_volume = true;
-      own.is_ready = core_.phase() == servers::ServerPhase::kServing ||
-                     core_.phase() == servers::ServerPhase::kUnresponsive;
+      own.is_ready = phase == ServerPhase::kServing || phase == ServerPhase::kUnresponsive;
       if (own.is_ready) own.pids = process.Pids();
       own.must_stop = !seen.should_run || seen.run_generation != seen.generation;
       own.port = process.serving().port;
@@ -189,18 +185,13 @@ class CandidateLoop {
           PortIsFree(serving.port)
               ? ""
               : absl::StrCat("port ", serving.port, " is in use, so this host cannot take over");
-    } else if (core_.phase() == servers::ServerPhase::kServing) {
+    } else if (report_.phase == Phase::kServing) {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
       if (!renewed.ok()) notices.push_back(control::StoryOf(renewed).what);
       report_.notice = absl::StrJoin(notices, "; ");
     }
-  }
-
-  void NoteIncident(const control::Story& story) {
-    report_.incident = story;
-    incident_until_ = MonotonicMillis() + kIncidentShownFor;
   }
 
   // Every client of a node can read the report, and a server may log a statement that failed.
@@ -210,50 +201,44 @@ class CandidateLoop {
                                {{absl::StripTrailingAsciiWhitespace(password), "(password)"}});
   }
 
-  void HandleExit() {
-    const MountRun run = *std::exchange(run_, std::nullopt);
-    ServerProcess& process = *run.process;
-    const std::string last_lines = WithoutPassword(log_.Finish());
-    const absl::Status refusal = RecipeRefusal(process.engine(), process.serving());
-    const auto why = WasFenced(process.mount().pid)
-                         ? core_.Fenced(MonotonicMillis())
-                         : core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
-    report_.notice.clear();
-    if (why == servers::SupervisorCore::Exit::kStopped && run.stage == MountRun::Stage::kStandby)
-      return;
-    control::Story story{absl::StrCat(process.engine().title, " on volume ", options_.volume, " ",
-                                      DescribeExit(why)),
-                         ExplainMountExit(process.mount().pid, "its log says: " + last_lines),
-                         control::CandidateLogCommand(options_.advertise, options_.volume)};
-    if (why == servers::SupervisorCore::Exit::kStopped) return Log(story.what);
-    Warn("lease", lease_return_.Send(nodes_, options_.volume, process));
-    // Two standbys can open the volume at once, and one of them loses.
-    if (why == servers::SupervisorCore::Exit::kFenced && run.stage != MountRun::Stage::kServed)
-      return;
-    if (const int port = process.serving().port;
-        why == servers::SupervisorCore::Exit::kStartFailed && HasTakenOver(process) &&
-        !PortIsFree(port)) {
-      story.why = absl::StrCat("port ", port, " is in use by ", WhoListensOn(port));
-      story.next = "choose another one: " +
-                   control::Command({process.engine().name, options_.volume, "--port", "PORT"});
+  std::optional<servers::RunExit> PollExit() override {
+    if (!run_ || !run_->process->HasExited()) return std::nullopt;
+    const ServerProcess& process = *run_->process;
+    const std::string log = "its log says: " + WithoutPassword(log_.Finish());
+    servers::RunExit exit{
+        .subject = absl::StrCat(process.engine().title, " on volume ", options_.volume),
+        .was_fenced = WasFenced(process.mount().pid),
+        .refusal = RecipeRefusal(process.engine(), process.serving()),
+        .cause = {"", ExplainMountExit(process.mount().pid, log),
+                  control::CandidateLogCommand(options_.advertise, options_.volume)}};
+    exit.cause_of_failed_start = exit.cause;
+    const int port = process.serving().port;
+    if (run_->stage != MountRun::Stage::kServed && HasTakenOver(process) && !PortIsFree(port)) {
+      exit.cause_of_failed_start = {
+          "", absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
+          "choose another one: " +
+              control::Command({process.engine().name, options_.volume, "--port", "PORT"})};
     }
-    ReportFailure(refusal.ok() ? story : control::StoryOf(refusal));
+    return exit;
   }
 
-  void ReportFailure(control::Story story) {
+  void ForgetRun(bool return_lease) override {
+    if (run_ && return_lease)
+      Warn("lease", lease_return_.Send(nodes_, options_.volume, *run_->process));
+    run_.reset();
+    report_.notice.clear();
+  }
+
+  void Announce(control::Story& story, Severity severity) override {
+    if (severity == Severity::kRoutine) return Log(story.what);
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
     metrics_.CountFailure();
-    if (core_.phase() == servers::ServerPhase::kFailed) {
-      report_.failure = std::move(story);
-      endpoint_.NoteFailedStart();
-    } else {
-      NoteIncident(story);
-    }
+    if (severity == Severity::kFailedStart) endpoint_.NoteFailedStart();
+    if (severity == Severity::kIncident) earlier_failure_until_ = {};
   }
 
-  // Also OK if the start has to wait.
-  absl::Status Start() {
+  absl::Status Start(StartPermit permit) override {
     if (!endpoint_.listen_error().ok()) return endpoint_.listen_error();
     // The mount of a killed predecessor locks this file until it has stopped its server.
     const auto is_free = FileLock(MountFilesOf(options_).epoch).TryAcquire();
@@ -262,7 +247,7 @@ class CandidateLoop {
                                  : absl::UnavailableError(
                                        "waiting for the mount of an earlier hexad serve to exit"));
     if (!*is_free) return absl::OkStatus();
-    const std::optional<absl::Status> allowed = start_check_.Poll(MonotonicMillis());
+    const std::optional<absl::Status> allowed = permit();
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     log_.Finish();
     std::string secrets = ReadAllServerSecrets(options_);
@@ -272,40 +257,32 @@ class CandidateLoop {
     return absl::OkStatus();
   }
 
-  void Execute(Action action) {
-    if (action == Action::kNone) return;
-    if (action == Action::kStart) {
-      if (const absl::Status started = Start(); !started.ok()) {
-        core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
-        ReportFailure(control::StoryOf(started));
-      }
-    } else if (run_) {
-      if (action == Action::kStop) run_->process->StopMount();
-      if (action == Action::kKillServer) run_->process->KillServer();
-      if (action == Action::kKillMount) run_->process->KillMount();
-    }
+  void Signal(Action action) override {
+    if (!run_) return;
+    if (action == Action::kStop) run_->process->StopMount();
+    if (action == Action::kKillServer) run_->process->KillServer();
+    if (action == Action::kKillMount) run_->process->KillMount();
   }
 
-  Phase CurrentPhase() const {
-    if (!run_)
-      return core_.phase() == servers::ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
+  Phase ReportedPhase(ServerPhase phase) const {
+    if (!run_) return phase == ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
     if (run_->stage == MountRun::Stage::kStandby) return Phase::kStandby;
     if (endpoint_.delays_stop()) return Phase::kStopping;
-    switch (core_.phase()) {
-      case servers::ServerPhase::kServing:
+    switch (phase) {
+      case ServerPhase::kServing:
         return Phase::kServing;
-      case servers::ServerPhase::kUnresponsive:
+      case ServerPhase::kUnresponsive:
         return Phase::kUnresponsive;
-      case servers::ServerPhase::kStopping:
-      case servers::ServerPhase::kStopOverdue:
+      case ServerPhase::kStopping:
+      case ServerPhase::kStopOverdue:
         return Phase::kStopping;
       default:
         return Phase::kStarting;
     }
   }
 
-  void Publish() {
-    const Phase phase = CurrentPhase();
+  bool Publish(const servers::SupervisorState& state) override {
+    const Phase phase = ReportedPhase(state.phase);
     if (std::exchange(report_.phase, phase) != phase) {
       Log(absl::StrCat("volume ", options_.volume, ": ", NameOf(phase)));
       report_.notice.clear();
@@ -313,9 +290,16 @@ class CandidateLoop {
     }
     report_.generation = spec_.generation;
     report_.epoch = run_ ? run_->process->epoch().value_or(EpochId()).number : 0;
-    if (!core_.start_failed()) report_.failure = {};
-    if (MonotonicMillis() >= incident_until_) report_.incident = {};
+    report_.failure = state.failure;
+    report_.incident =
+        MonotonicMillis() < earlier_failure_until_ ? earlier_failure_ : state.incident;
     if (knows_spec_) metrics_.Set(phase, spec_, endpoint_.report(), endpoint_.state());
+    SendReport();
+    if (run_ && MonotonicMillis() >= next_check_) CheckHost(*run_);
+    return endpoint_.delays_stop();
+  }
+
+  void SendReport() {
     control::Candidate report = report_;
     if (report.notice.empty()) report.notice = control::StoryOf(endpoint_.problem()).what;
     report.endpoint = endpoint_.report();
@@ -340,8 +324,6 @@ class CandidateLoop {
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
   HostEndpoint endpoint_{options_, nodes_, launcher_.say};
-  servers::StartCheck start_check_{options_.check};
-  servers::SupervisorCore core_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;
   bool knows_spec_ = false;
@@ -352,7 +334,8 @@ class CandidateLoop {
   std::string refreshed_for_;
   std::map<std::string, absl::Status> warned_;  // by topic
   control::Millis next_check_{};
-  control::Millis incident_until_{};
+  control::Story earlier_failure_;  // under the previous spec: it explains a rollback
+  control::Millis earlier_failure_until_{};
   control::Millis held_until_{};
 };
 
@@ -419,9 +402,8 @@ absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launc
   }
   auto metrics = CandidateMetrics::Start(options.metrics, options.volume);
   if (!metrics.ok()) return metrics.status();
-  CandidateLoop(std::move(options), launcher, control::Connections(std::move(cluster)), **metrics)
-      .Run();
-  return absl::OkStatus();
+  HostSite site(options, launcher, control::Connections(std::move(cluster)), **metrics);
+  return servers::Supervisor(site, options.check, MonotonicMillis).Run(launcher.interrupted);
 }
 
 }  // namespace hexad::launcher

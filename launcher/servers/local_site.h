@@ -1,4 +1,4 @@
-// `hexad serve`: feeds SupervisorCore with observations, and executes its actions. There is one process
+// `hexad serve` in a local cluster, whose ServerSite is the cluster's directory. There is one process
 // per volume and candidate, and its loop never takes the cluster's lock, so no server delays another.
 #pragma once
 

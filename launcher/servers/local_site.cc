@@ -1,4 +1,4 @@
-#include "launcher/servers/supervisor.h"
+#include "launcher/servers/local_site.h"
 
 #include <unistd.h>
 
@@ -14,7 +14,6 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "compute/endpoint/link.h"
-#include "control/volume_role.h"
 #include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
@@ -32,10 +31,14 @@
 #include "process/log_line.h"
 #include "process/log_rotation.h"
 #include "process/write_file.h"
-#include "servers/supervisor_core.h"
+#include "servers/supervisor.h"
 
 namespace hexad::launcher {
 namespace {
+
+using servers::ServerHealth;
+using servers::ServerObservation;
+using servers::ServerPhase;
 
 constexpr control::Millis kPortReleaseTimeout{1'000};
 constexpr control::Millis kEndpointRestartInterval{1'000};
@@ -52,43 +55,21 @@ absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume)
   return written;
 }
 
-class SupervisorLoop {
+class LocalSite final : public servers::ServerSite {
  public:
-  SupervisorLoop(LocalCluster& local, const SavedServer& server, const SupervisorOptions& options)
+  LocalSite(LocalCluster& local, const SavedServer& server, const SupervisorOptions& options)
       : local_(local),
         volume_(server.volume),
         candidate_(options.candidate),
         server_(server),
-        start_check_(options.check),
         link_(local.dir().folder(), server.volume) {
     report_.pid = getpid();
-  }
-
-  absl::Status Run() {
     Warn(WatchMountExits());
-    for (;;) {
-      if (absl::Status followed = FollowCluster(); !followed.ok()) return followed;
-      if (process_ != nullptr && process_->HasExited()) HandleExit();
-      const bool is_exiting = local_.options().interrupted();
-      servers::ServerObservation seen = Observe();
-      seen.should_run = !server_.spec.stopped && !is_exiting;
-      if (seen.holder != Holder::kNobody) start_check_.NoteRunning(MonotonicMillis());
-      const Action action = core_.Step(seen, MonotonicMillis());
-      Execute(action);
-      TellEndpoint(seen);
-      Publish(seen);
-      if (is_exiting && process_ == nullptr) return absl::OkStatus();
-      if (seen.is_preferred) Warn(process::RotateLog(dir().log_file(volume_)));
-      const bool is_changing = action != Action::kNone ||
-                               core_.phase() == servers::ServerPhase::kStarting ||
-                               core_.phase() == servers::ServerPhase::kStopping;
-      std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
-    }
   }
 
  private:
   using Action = servers::SupervisorCore::Action;
-  using Holder = servers::ServerObservation::Holder;
+  using Holder = ServerObservation::Holder;
 
   ClusterDir& dir() { return local_.dir(); }
 
@@ -103,7 +84,7 @@ class SupervisorLoop {
     Log(std::string(status.message()));
   }
 
-  absl::Status FollowCluster() {
+  absl::Status Follow() override {
     std::error_code gone;  // then one of the checks below fails
     const auto written = std::filesystem::last_write_time(dir().folder() + "/cluster.json", gone);
     if (watch_ != nullptr && written == record_written_) return absl::OkStatus();
@@ -143,17 +124,17 @@ class SupervisorLoop {
 
   // The candidate that started the server is responsible for it. While that one is down or paused, the
   // first of the others is.
-  servers::ServerObservation Observe() {
+  ServerObservation Observe(ServerPhase phase, bool start_failed, bool is_exiting) override {
     // The reverse of the order of writing, so that neither run nor spec is older than the mount.
     const Mount mount = DescribeMount(dir(), volume_);
     ServerRun run = LoadServerRun(dir(), volume_);
     FollowSpec();
     const std::vector<SupervisorReport> reports = LoadReports(dir(), volume_);
-    servers::ServerObservation seen{.generation = server_.spec.run_generation(),
-                                    .has_storage = watch_->has_storage()};
+    ServerObservation seen{.generation = server_.spec.run_generation(),
+                           .should_run = !server_.spec.stopped && !is_exiting,
+                           .has_storage = watch_->has_storage()};
     std::string responsible = reports.empty() ? candidate_ : reports.front().candidate;
-    bool suspects_outage =
-        core_.start_failed() || core_.phase() == servers::ServerPhase::kUnresponsive;
+    bool suspects_outage = start_failed || phase == ServerPhase::kUnresponsive;
     for (const SupervisorReport& report : reports) {
       if (report.candidate == run.candidate) responsible = run.candidate;
       if (report.candidate != candidate_ && report.has_storage) seen.peer_has_storage = true;
@@ -170,13 +151,14 @@ class SupervisorLoop {
       peer_process_.reset();
       seen.health = process_->CheckHealth(run.has_served);
       seen.has_lease = process_->has_lease();
-      if (seen.health == servers::ServerHealth::kServing && !std::exchange(run.has_served, true)) {
+      if (seen.health == ServerHealth::kServing && !std::exchange(run.has_served, true)) {
         Warn(SaveServerRun(dir(), volume_, run));
         Warn(EndInjectedFaults(dir(), volume_));
       }
     }
     seen.run_generation = run.generation;
     seen.has_served = run.has_served;
+    has_served_ = process_ != nullptr && run.has_served;
     return seen;
   }
 
@@ -199,26 +181,28 @@ class SupervisorLoop {
     if (peer_process_ != nullptr && !peer_process_->HasExited()) peer_process_->NoteEpoch();
   }
 
-  void HandleExit() {
+  std::optional<servers::RunExit> PollExit() override {
+    if (process_ == nullptr || !process_->HasExited()) return std::nullopt;
     const Engine& engine = process_->engine();
-    const absl::Status refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_));
-    const auto why = core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
-    const std::string log = "its log says: " + local_.LastLogLines(volume_, 4);
-    const control::Story story{
-        absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
-        ExplainMountExit(process_->mount().pid, log), control::Command({"logs", volume_})};
-    Log(story.what);
-    if (why != servers::SupervisorCore::Exit::kStopped) ReturnLease(*process_);
-    process_.reset();
-    if (core_.phase() == servers::ServerPhase::kFailed) {
-      report_.failure = refusal.ok() ? story : control::StoryOf(refusal);
-      if (refusal.ok())
-        report_.failure.next = NextAfterFailedStart(engine, volume_, server_.spec.use_reserve);
-    } else if (why != servers::SupervisorCore::Exit::kStopped) {
-      report_.incident = story;
-      incident_until_ = MonotonicMillis() + kIncidentShownFor;
-    }
+    const pid_t mount = process_->mount().pid;
+    const std::string why =
+        ExplainMountExit(mount, "its log says: " + local_.LastLogLines(volume_, 4));
+    return servers::RunExit{
+        .subject = absl::StrCat(engine.title, " on volume ", volume_),
+        // Local mounts never race for the volume, so losing it during a start is a failure.
+        .was_fenced = WasFenced(mount) && has_served_,
+        .refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_)),
+        .cause = {"", why, control::Command({"logs", volume_})},
+        .cause_of_failed_start = {"", why,
+                                  NextAfterFailedStart(engine, volume_, server_.spec.use_reserve)}};
   }
+
+  void ForgetRun(bool return_lease) override {
+    if (return_lease) ReturnLease(*process_);
+    process_.reset();
+  }
+
+  void Announce(control::Story& story, Severity /*severity*/) override { Log(story.what); }
 
   // The start check concerns mirrors, which a cluster without jobs does not have.
   bool IsPlainWake() {
@@ -226,8 +210,7 @@ class SupervisorLoop {
            access(RunnerFolder(dir().folder()).c_str(), F_OK) != 0;
   }
 
-  // Also OK if the start has to wait.
-  absl::Status Start() {
+  absl::Status Start(StartPermit permit) override {
     // Another candidate's server may still be exiting. SpawnServer reports a port that stays in use.
     const bool peer_runs = peer_process_ != nullptr && !peer_process_->HasExited();
     // Without a lease, only its exit rules out stale reads.
@@ -235,8 +218,7 @@ class SupervisorLoop {
     const bool lingers = peer_runs || !PortIsFree(server_.spec.server_port());
     if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
-    const std::optional<absl::Status> allowed =
-        IsPlainWake() ? absl::OkStatus() : start_check_.Poll(MonotonicMillis());
+    const std::optional<absl::Status> allowed = IsPlainWake() ? absl::OkStatus() : permit();
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
@@ -252,30 +234,14 @@ class SupervisorLoop {
     return mount.status();
   }
 
-  void Execute(Action action) {
-    if (action != Action::kStart) port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
-    switch (action) {
-      case Action::kNone:
-        return;
-      case Action::kStart:
-        if (const absl::Status started = Start(); !started.ok()) {
-          core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
-          report_.failure = control::StoryOf(started);
-          Log(report_.failure.what);
-        }
-        return;
-      case Action::kStop:
-        stops_after_drain_ = true;
-        return;
-      case Action::kKillServer:
-        return process_->KillServer();
-      case Action::kKillMount:
-        return process_->KillMount();
-    }
+  void Signal(Action action) override {
+    if (action == Action::kStop) stops_after_drain_ = true;
+    if (action == Action::kKillServer) process_->KillServer();
+    if (action == Action::kKillMount) process_->KillMount();
   }
 
   // A server gets its stop signal only after the endpoint has stopped sending it clients.
-  void TellEndpoint(const servers::ServerObservation& seen) {
+  void TellEndpoint(const ServerObservation& seen, ServerPhase phase) {
     if (process_ == nullptr) stops_after_drain_ = false;
     if (stops_after_drain_) {
       stops_after_drain_ = !link_.Drain();
@@ -283,9 +249,9 @@ class SupervisorLoop {
       return;
     }
     // A busy server keeps its clients: one of them may want to end a long Redis script.
-    const bool is_busy = core_.phase() == servers::ServerPhase::kUnresponsive &&
-                         seen.health == servers::ServerHealth::kSilent;
-    const bool is_ready = core_.phase() == servers::ServerPhase::kServing || is_busy;
+    const bool is_busy =
+        phase == ServerPhase::kUnresponsive && seen.health == ServerHealth::kSilent;
+    const bool is_ready = phase == ServerPhase::kServing || is_busy;
     if (!is_ready || !server_.spec.endpoint.exists()) return link_.Withdraw();
     link_.Offer({.generation = seen.run_generation,
                  .port = server_.spec.server_port(),
@@ -298,13 +264,21 @@ class SupervisorLoop {
     }
   }
 
-  void Publish(const servers::ServerObservation& seen) {
-    report_.generation = seen.generation;
-    report_.phase = core_.phase();
-    report_.has_storage = seen.has_storage;
+  bool Publish(const servers::SupervisorState& state) override {
+    if (state.action != Action::kStart) port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+    TellEndpoint(state.seen, state.phase);
+    report_.generation = state.seen.generation;
+    report_.phase = state.phase;
+    report_.has_storage = state.seen.has_storage;
     report_.mount = process_ == nullptr ? 0 : process_->mount().pid;
-    if (!core_.start_failed()) report_.failure = {};
-    if (MonotonicMillis() >= incident_until_) report_.incident = {};
+    report_.failure = state.failure;
+    report_.incident = state.incident;
+    WriteReport();
+    if (state.seen.is_preferred) Warn(process::RotateLog(dir().log_file(volume_)));
+    return false;
+  }
+
+  void WriteReport() {
     std::string text = EncodeReport(report_);
     if (text == published_) return;
     const std::string path = ReportPath(dir(), volume_, candidate_);
@@ -321,11 +295,10 @@ class SupervisorLoop {
   const std::string volume_;
   const std::string candidate_;
   SavedServer server_;
-  servers::StartCheck start_check_;
   endpoint::BackendLink link_;
+  bool has_served_ = false;  // process_
   bool stops_after_drain_ = false;
   control::Millis restart_endpoint_at_{};
-  servers::SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
   std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
@@ -334,7 +307,6 @@ class SupervisorLoop {
   SupervisorReport report_;
   std::string published_;
   control::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
-  control::Millis incident_until_{};
   control::Millis quiet_until_{};
 };
 
@@ -381,7 +353,8 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   if (options.detached && access(RestartMarker(dir, name).c_str(), F_OK) != 0)
     return absl::OkStatus();
   if (absl::Status kept = dir.Remember(name, self->identity); !kept.ok()) return kept;
-  return SupervisorLoop(local, *server, options).Run();
+  LocalSite site(local, *server, options);
+  return servers::Supervisor(site, options.check, MonotonicMillis).Run(local.options().interrupted);
 }
 
 }  // namespace hexad::launcher
