@@ -47,6 +47,7 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   wire.set_cache_memory(spec.cache.memory);
   wire.set_cache_disk(spec.cache.disk);
   wire.set_cache_directory(spec.cache.directory);
+  for (const std::string& host : spec.yielding) wire.add_yielding(host);
   return wire.SerializeAsString();
 }
 
@@ -66,6 +67,7 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .cache = {wire.cache_memory(), wire.cache_disk(), wire.cache_directory()}};
   if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
+  spec.yielding.assign(wire.yielding().begin(), wire.yielding().end());
   if (parsed && spec.IsValid()) return spec;
   return absl::DataLossError("the register " + key + " is damaged");
 }

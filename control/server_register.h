@@ -45,10 +45,12 @@ struct ServerSpec {
   bool stopped = true;
   bool use_reserve = false;  // of the nodes' disks
   EndpointSpec endpoint = {};
-  // Generation `adjusted_in` changed only the endpoint, so a server of `adjusted_from` keeps running.
+  // Generation `adjusted_in` needs no restart, so a server of `adjusted_from` keeps running.
   uint64_t adjusted_in = 0;
   uint64_t adjusted_from = 0;
   process::CacheSettings cache = {};  // hosts ignore its directory
+  // In generation `adjusted_in`, these hosts leave the server to others (servers/switchover.h).
+  std::vector<std::string> yielding = {};
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "cli/hosts/doctor_servers.h"
 #include "control/base/explain.h"
 #include "launcher/hosts/unreachable.h"
 #include "launcher/look.h"
@@ -157,9 +158,11 @@ Findings ExamineHosts(launcher::Launcher& launcher) {
   Findings findings;
   CheckHostedProcesses(launcher, cluster, findings);
   CheckClocks(launcher.record(), probes, findings);
+  CheckDirectoryIsCurrent(launcher.record(), cluster, findings);
   CheckClusterFiles(launcher.record(), probes, findings);
   CheckCertificates(launcher.record(), probes, own == nullptr ? 0 : own->identity().expires_s,
                     findings);
+  CheckServerPorts(cluster, findings);
   CheckStrays(launcher, findings);
   CheckStorage(cluster, findings);
   return findings;

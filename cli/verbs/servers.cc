@@ -26,6 +26,7 @@
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
 #include "process/cache_flags.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -37,6 +38,7 @@ struct ServerOptions {
   std::vector<std::string> reset;
   int port = 0;  // 0: not given
   bool stop = false;
+  std::string switch_to;
   bool use_reserve = false;
   process::CacheSettings cache;
   EndpointFlags endpoint;
@@ -51,6 +53,38 @@ absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
   return absl::OkStatus();
 }
 
+void PrintServerOnHosts(const Session& session, const launcher::ServerOnHosts& server) {
+  if (session.json) {
+    session.Print({{"volume", server.volume},
+                   {"engine", server.engine},
+                   {"address", server.address},
+                   {"connect", server.connect}});
+  }
+  session.Say(server.summary);
+  session.Say("Connect:  " + server.connect);
+}
+
+absl::Status RunSwitch(const Session& session, const std::string& engine,
+                       const ServerOptions& options) {
+  if (options.first.starts_with('-') || options.endpoint.any() ||
+      options.cache != process::CacheSettings()) {
+    return control::WrongUsage(
+        {"--switch-to changes no settings", "", "give them in another command"});
+  }
+  const std::string& volume = options.first.empty() ? engine : options.first;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  if (!launcher.record().on_hosts()) {
+    return control::Refused({"--switch-to needs a cluster on hosts",
+                             "a local server keeps its address in every zone",
+                             control::Command({"restart", volume})});
+  }
+  ASSIGN_OR_RETURN(const auto server,
+                   launcher::SwitchServerTo(launcher, engine, volume, options.switch_to));
+  PrintServerOnHosts(session, server);
+  return absl::OkStatus();
+}
+
 absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launcher,
                               const launcher::ServerRequest& request) {
   if (!request.cache.directory.empty()) {
@@ -60,14 +94,7 @@ absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launch
   }
   const auto server = launcher::ServeOnHosts(launcher, request);
   if (!server.ok()) return server.status();
-  if (session.json) {
-    session.Print({{"volume", server->volume},
-                   {"engine", server->engine},
-                   {"address", server->address},
-                   {"connect", server->connect}});
-  }
-  session.Say(server->summary);
-  session.Say("Connect:  " + server->connect);
+  PrintServerOnHosts(session, *server);
   if (request.use_reserve.value_or(false)) {
     session.Say("It may use the disk reserve. After deleting data, run: " +
                 control::Command({request.engine, request.volume}));
@@ -190,11 +217,18 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                  "Keep writing when disk space is low, in order to delete data");
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
+  verb->add_option("--switch-to", options->switch_to,
+                   "Move the server to this host, which must stand by")
+      ->type_name("HOST")
+      ->excludes("--stop", "--port", "--reset", "--use-reserve", "OPTIONS");
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,
                          "Page caches, saved for later starts; a change restarts the server");
   verb->callback([&session, &engine, options] {
-    session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
+    session.run = [&session, &engine, options] {
+      return options->switch_to.empty() ? RunServer(session, engine, *options)
+                                        : RunSwitch(session, engine.name, *options);
+    };
   });
 }
 

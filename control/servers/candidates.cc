@@ -48,6 +48,17 @@ void CandidateEndpointFields(JsonValue json, CandidateEndpoint& endpoint) {
   json.Field("waited", endpoint.waited, unsigned_or_zero);
 }
 
+void ServerNeedsFields(JsonValue json, ServerNeeds& needs) {
+  json.Field("version", needs.version, CandidateText);
+  json.Field("files", needs.files, ListOf(CandidateText));
+}
+
+void HostFitnessFields(JsonValue json, HostFitness& fitness) {
+  json.Field("bundle", fitness.bundle, Unsigned(INT32_MAX));
+  json.Optional("obstacle", fitness.obstacle, CandidateStory);
+  json.Optional("needs", fitness.needs, ServerNeedsFields);
+}
+
 void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Field("phase", candidate.phase, NamesUpTo(CandidatePhase::kStopping));
   json.Field("generation", candidate.generation, Unsigned());
@@ -56,13 +67,23 @@ void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Field("incident", candidate.incident, CandidateStory);
   json.Field("notice", candidate.notice, CandidateText);
   json.Optional("endpoint", candidate.endpoint, CandidateEndpointFields);
+  json.Optional("fitness", candidate.fitness, HostFitnessFields);
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
   Story& failure = candidate.failure;
   Story& incident = candidate.incident;
-  for (std::string* text : {&failure.what, &failure.why, &failure.next, &incident.what,
-                            &incident.why, &incident.next, &candidate.notice}) {
+  std::vector<std::string*> texts = {&failure.what,    &failure.why,  &failure.next,
+                                     &incident.what,   &incident.why, &incident.next,
+                                     &candidate.notice};
+  if (std::optional<HostFitness>& fitness = candidate.fitness) {
+    if (fitness->obstacle) texts.push_back(&fitness->obstacle->why);
+    if (fitness->needs) {  // a shortened path would be a missing file
+      fitness->needs->files.resize(std::min(fitness->needs->files.size(), text_bytes / 4));
+      texts.push_back(&fitness->needs->version);
+    }
+  }
+  for (std::string* text : texts) {
     if (text->size() > text_bytes) *text = text->substr(0, text_bytes) + "...";
   }
   return WriteJson(std::move(candidate), CandidateFields);
@@ -83,6 +104,13 @@ std::string EncodeCandidate(const Candidate& candidate) {
     std::string state = EncodeCandidateWithin(candidate, text_bytes);
     if (state.size() <= proto::kMaxCallerStateBytes) return state;
   }
+}
+
+void AnnounceCandidate(const std::string& volume, const Candidate& candidate) {
+  proto::AnnounceCaller({.kind = kCandidateCaller,
+                         .volume = volume,
+                         .name = candidate.name,
+                         .state = EncodeCandidate(candidate)});
 }
 
 std::optional<Candidate> DecodeCandidate(const proto::Caller& caller) {
@@ -116,6 +144,17 @@ const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates, uin
     min_epoch = candidate.epoch;
   }
   return active;
+}
+
+bool StandsBy(const Candidate& candidate, const ServerSpec& spec) {
+  return candidate.phase == CandidatePhase::kStandby ||
+         (candidate.phase == CandidatePhase::kIdle && spec.endpoint.pause_after_ms > 0);
+}
+
+bool HasSuccessor(const std::vector<Candidate>& peers, const ServerSpec& spec) {
+  return std::ranges::any_of(peers, [&spec](const Candidate& peer) {
+    return peer.is_fit() && peer.failure.what.empty() && (peer.is_active() || StandsBy(peer, spec));
+  });
 }
 
 bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation) {

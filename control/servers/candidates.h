@@ -39,6 +39,18 @@ struct CandidateEndpoint {
   uint32_t waited = 0;  // the most that waited at once when it last had no server
 };
 
+// What another host must have to start the server that runs now.
+struct ServerNeeds {
+  std::string version = {};  // of the engine; empty if `files` imply it
+  std::vector<std::string> files = {};
+};
+
+struct HostFitness {
+  int bundle = 0;                         // its serial; 0: the host has none
+  std::optional<Story> obstacle = {};     // why it is not fit to serve; without `what`
+  std::optional<ServerNeeds> needs = {};  // while it serves
+};
+
 struct Candidate {
   std::string name = {};     // its advertised host; an IPv6 address has no brackets
   std::string machine = {};  // Caller::host
@@ -49,13 +61,17 @@ struct Candidate {
   Story incident = {};      // a recent crash or hang, or a failure under earlier settings
   std::string notice = {};  // about its running server, or about why it could not take over
   std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
+  std::optional<HostFitness> fitness = {};         // nothing: its release checks none
 
+  bool is_fit() const { return !fitness || !fitness->obstacle; }
   bool is_active() const { return phase >= CandidatePhase::kStarting; }
   std::string Address(int port) const;
 };
 
 // For Caller::state. Long texts are shortened to fit.
 std::string EncodeCandidate(const Candidate& candidate);
+// Later calls of this process to the nodes carry the report.
+void AnnounceCandidate(const std::string& volume, const Candidate& candidate);
 // Nothing if `caller` is no candidate, or its state is malformed.
 std::optional<Candidate> DecodeCandidate(const proto::Caller& caller);
 
@@ -66,6 +82,12 @@ std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
 // has been fenced, and does not know it yet.
 const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates,
                                    uint32_t min_epoch = 0);
+
+// A host stands by without a mount if the server may pause. It need not be fit.
+bool StandsBy(const Candidate& candidate, const ServerSpec& spec);
+
+// One of `peers` serves or can be expected to, so that a sick host may give up.
+bool HasSuccessor(const std::vector<Candidate>& peers, const ServerSpec& spec);
 
 // The server has served `generation`, and now no host runs or wants it.
 bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation);

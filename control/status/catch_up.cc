@@ -128,9 +128,13 @@ std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
   std::vector<std::string> obstacles;
   for (const VolumePicture& volume : cluster.volumes) {
     const ServerStatus& status = volume.server_status;
-    if (status.stopped || status.state == "paused") continue;
+    const bool has_unfit =
+        std::ranges::count(status.supervisors, "unfit", &SupervisorPicture::phase) > 0;
+    const bool is_paused = status.state == "paused";
+    if (status.stopped || (is_paused && !has_unfit)) continue;
     const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
-    if (status.state != "up") obstacles.push_back(absl::StrCat(title, " is ", status.state));
+    if (status.state != "up" && !is_paused)
+      obstacles.push_back(absl::StrCat(title, " is ", status.state));
     const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
     bool has_candidate = false;
     for (const SupervisorPicture& one : status.supervisors) {

@@ -8,12 +8,6 @@
 namespace hexad::control {
 namespace {
 
-// A host stands by without a mount if the server may pause.
-bool StandsBy(const Candidate& candidate, const ServerSpec& spec) {
-  return candidate.phase == CandidatePhase::kStandby ||
-         (candidate.phase == CandidatePhase::kIdle && spec.endpoint.pause_after_ms > 0);
-}
-
 // The active host's endpoint has the connections of all others.
 void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
                         const Candidate* active, VolumePicture& volume) {
@@ -40,6 +34,11 @@ void AddCandidateStories(const Candidate& candidate, bool is_past, VolumePicture
   if (!candidate.failure.what.empty()) {
     (is_past ? status.notes : status.problems).push_back(candidate.failure);
   }
+  if (candidate.fitness && candidate.fitness->obstacle && !status.stopped) {
+    status.problems.push_back(*candidate.fitness->obstacle);
+    status.problems.back().what = absl::StrCat(candidate.name, " is not fit to run ", volume.server,
+                                               " on volume ", volume.name);
+  }
   if (!candidate.incident.what.empty()) status.notes.push_back(candidate.incident);
   if (!candidate.notice.empty()) {
     status.notes.push_back({absl::StrCat(volume.server, " on volume ", volume.name,
@@ -63,9 +62,10 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
   status.stopped = spec.stopped;
   volume.server = spec.engine;
   for (const Candidate& candidate : candidates) {
+    const bool is_unfit = stands_by(candidate) && !candidate.is_fit();
     status.supervisors.push_back({.candidate = candidate.name,
                                   .active = &candidate == active,
-                                  .phase = NameOf(candidate.phase)});
+                                  .phase = is_unfit ? "unfit" : NameOf(candidate.phase)});
     // Another host has served since, and a standby's next start may succeed.
     AddCandidateStories(candidate, (is_served || is_paused) && stands_by(candidate), volume);
   }

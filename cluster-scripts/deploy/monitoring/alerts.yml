@@ -93,6 +93,15 @@ groups:
           summary: No host serves the database on volume {{ $labels.volume }}
           description: hexad status shows each candidate host and its last error.
 
+      - alert: HexadHostUnfit
+        expr: hexad_server_unfit == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} could not take over the database on volume {{ $labels.volume }}"
+          description: hexad doctor says what the host lacks.
+
       - alert: HexadCertificateExpiring
         expr: last_over_time(hexad_certificate_expiry_timestamp_seconds[1d]) - time() < 21 * 86400
         for: 10m

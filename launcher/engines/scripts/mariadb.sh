@@ -251,8 +251,9 @@ serve_with_tls() {
            "$(suggest mariadb "$volume") -- --init-file="
   report_pinned 'bind-address|socket|ssl|ssl-(cert|key|cipher)|tls-version|require-secure-transport|proxy-protocol-networks'
   secure_accounts_sql | (umask 077 && as_user tee "$temporary/init.sql" >/dev/null)
-  # Otherwise one client's failed handshakes would lock out all clients of an endpoint.
-  if $public_endpoint; then set -- --max-connect-errors=4294967295; fi
+  # Otherwise port checks would lock out the machine that runs doctor, and one client's failed
+  # handshakes all clients of an endpoint.
+  if $public_endpoint || [ "$(setting max-connect-errors)" = 100 ]; then set -- --max-connect-errors=4294967295; fi
   give_way
   run_server become "$@" --bind-address='*' --socket="$access/run/socket" --require-secure-transport=ON \
              --ssl-cert="$access/tls.pem" --ssl-key="$access/tls.pem" --ssl-cipher='HIGH:!aNULL' --ssl \

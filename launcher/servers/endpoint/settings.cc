@@ -50,6 +50,7 @@ void SkipRestartIfPossible(const control::ServerSpec& old, control::ServerSpec& 
       old.endpoint.pool != next.endpoint.pool) {
     return;
   }
+  next.yielding.clear();  // of a switchover whose command died
   next.adjusted_from = old.run_generation();
   next.adjusted_in = old.generation + 1;
 }

@@ -17,6 +17,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
+#include "launcher/servers/hosts/host_check.h"
 #include "launcher/servers/hosts/host_endpoint.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/hosts/standby_mount.h"
@@ -36,7 +37,7 @@ using servers::ServerHealth;
 using servers::ServerObservation;
 using servers::ServerPhase;
 
-constexpr control::Millis kHostCheckInterval{2'000};
+constexpr control::Millis kRunCheckInterval{2'000};
 
 std::string ReadServerSecret(const CandidateOptions& options, const std::string& name) {
   return hexad::process::ReadFile(options.secrets_dir + "/" + name).value_or("");
@@ -86,7 +87,18 @@ class HostSite final : public servers::ServerSite {
 
   absl::Status Follow() override {
     FollowRegister();
-    if (run_) log_.Relay();
+    HostCheck::Subject subject{.spec = spec_, .report = report_};
+    if (run_) subject.mount = run_->process->mount();
+    if (run_ && report_.phase == Phase::kServing) {
+      const std::vector<int> pids = run_->process->Pids();
+      if (pids.size() > 1) subject.server = pids[1];
+    }
+    checked_ = check_.Exchange(std::move(subject));
+    const std::optional<control::Story>& obstacle = checked_.fitness.obstacle;
+    Warn("fitness", obstacle ? control::Refused(
+                                   {"this host is not fit to serve", obstacle->why, obstacle->next})
+                             : absl::OkStatus());
+    if (run_ && !checked_.disk_failed) log_.Relay();
     return absl::OkStatus();
   }
 
@@ -107,8 +119,10 @@ class HostSite final : public servers::ServerSite {
                               latest.run_generation() == spec_.run_generation();
     spec_ = latest;
     if (!keeps_server) ++revision_;
-    held_until_ =
-        control::IsHeld(spec_) ? MonotonicMillis() + control::kHoldTimeout : control::Millis();
+    const bool yields = spec_.adjusted_in == spec_.generation &&
+                        std::ranges::count(spec_.yielding, options_.advertise) > 0;
+    held_until_ = control::IsHeld(spec_) || yields ? MonotonicMillis() + control::kHoldTimeout
+                                                   : control::Millis();
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
@@ -120,6 +134,7 @@ class HostSite final : public servers::ServerSite {
   // A server that runs is not stopped: its host may only be the last to get a new bundle.
   bool MayRunHere() {
     if (run_ && run_->stage != MountRun::Stage::kStandby) return true;
+    if (checked_.disk_failed) return false;
     const std::optional<std::string> objection = cluster_file_.Poll();
     if (!objection) return false;
     const std::string notice = objection->empty() ? "" : "not standing by: " + *objection;
@@ -176,8 +191,8 @@ class HostSite final : public servers::ServerSite {
     if (endpoint_.delays_stop()) seen.run_generation = seen.generation;
   }
 
-  void CheckHost(MountRun& run) {
-    next_check_ = MonotonicMillis() + kHostCheckInterval;
+  void CheckRun(MountRun& run) {
+    next_check_ = MonotonicMillis() + kRunCheckInterval;
     const Serving& serving = run.process->serving();
     if (run.stage == MountRun::Stage::kStandby) {
       if (run.secrets != ReadAllServerSecrets(options_)) run.revision = 0;
@@ -190,6 +205,7 @@ class HostSite final : public servers::ServerSite {
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
       if (!renewed.ok()) notices.push_back(control::StoryOf(renewed).what);
+      if (!checked_.notice.empty()) notices.push_back(checked_.notice);
       report_.notice = absl::StrJoin(notices, "; ");
     }
   }
@@ -204,7 +220,9 @@ class HostSite final : public servers::ServerSite {
   std::optional<servers::RunExit> PollExit() override {
     if (!run_ || !run_->process->HasExited()) return std::nullopt;
     const ServerProcess& process = *run_->process;
-    const std::string log = "its log says: " + WithoutPassword(log_.Finish());
+    const std::string log = checked_.disk_failed
+                                ? "the host's disk has failed"
+                                : "its log says: " + WithoutPassword(log_.Finish());
     servers::RunExit exit{
         .subject = absl::StrCat(process.engine().title, " on volume ", options_.volume),
         .was_fenced = WasFenced(process.mount().pid),
@@ -286,33 +304,30 @@ class HostSite final : public servers::ServerSite {
     if (std::exchange(report_.phase, phase) != phase) {
       Log(absl::StrCat("volume ", options_.volume, ": ", NameOf(phase)));
       report_.notice.clear();
-      if (phase == Phase::kServing && run_) CheckHost(*run_);
+      if (phase == Phase::kServing && run_) CheckRun(*run_);
     }
     report_.generation = spec_.generation;
     report_.epoch = run_ ? run_->process->epoch().value_or(EpochId()).number : 0;
+    report_.endpoint = endpoint_.report();
+    report_.fitness = checked_.fitness;
     report_.failure = state.failure;
     report_.incident =
         MonotonicMillis() < earlier_failure_until_ ? earlier_failure_ : state.incident;
-    if (knows_spec_) metrics_.Set(phase, spec_, endpoint_.report(), endpoint_.state());
+    if (knows_spec_)
+      metrics_.Set(phase, report_.is_fit(), spec_, endpoint_.report(), endpoint_.state());
     SendReport();
-    if (run_ && MonotonicMillis() >= next_check_) CheckHost(*run_);
+    if (run_ && MonotonicMillis() >= next_check_) CheckRun(*run_);
     return endpoint_.delays_stop();
   }
 
   void SendReport() {
     control::Candidate report = report_;
     if (report.notice.empty()) report.notice = control::StoryOf(endpoint_.problem()).what;
-    report.endpoint = endpoint_.report();
-    std::string state = control::EncodeCandidate(report);
-    if (state == published_) return;
-    published_ = std::move(state);
-    proto::AnnounceCaller({.kind = control::kCandidateCaller,
-                           .volume = options_.volume,
-                           .name = options_.advertise,
-                           .state = published_});
+    control::AnnounceCandidate(options_.volume, report);
     // The read carries the report. After a takeover it also shows whether our spec is still current.
-    report.endpoint->clients = report.endpoint->waiting = 0;  // these can wait for the next read
-    state = control::EncodeCandidate(report);
+    if (report.endpoint)
+      report.endpoint->clients = report.endpoint->waiting = 0;  // these can wait for the next read
+    const std::string state = control::EncodeCandidate(report);
     if (std::exchange(refreshed_for_, state) != state) watch_.Refresh();
   }
 
@@ -324,13 +339,14 @@ class HostSite final : public servers::ServerSite {
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
   HostEndpoint endpoint_{options_, nodes_, launcher_.say};
+  HostCheck check_{options_, nodes_};
+  HostCheck::Result checked_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;
   bool knows_spec_ = false;
   uint64_t revision_ = 0;
   std::optional<MountRun> run_;
-  control::Candidate report_;
-  std::string published_;
+  control::Candidate report_{.name = options_.advertise};
   std::string refreshed_for_;
   std::map<std::string, absl::Status> warned_;  // by topic
   control::Millis next_check_{};

@@ -17,6 +17,8 @@ struct CandidateMetrics::Series {
       server->GaugeFamily("hexad_server_wanted", "1 if the server should run on some host");
   Gauges& standby =
       server->GaugeFamily("hexad_server_standby", "1 if this host waits to take over");
+  Gauges& unfit =
+      server->GaugeFamily("hexad_server_unfit", "1 if this host could not start the server");
   prometheus::Counter& failures = server->Counter(
       "hexad_server_failures_total", "Failed starts, crashes and hangs on this host", labels);
 };
@@ -40,7 +42,8 @@ CandidateMetrics::CandidateMetrics(std::unique_ptr<Series> series) : series_(std
 
 CandidateMetrics::~CandidateMetrics() { series_->server->StopRefreshing(); }
 
-void CandidateMetrics::Set(control::CandidatePhase phase, const control::ServerSpec& spec,
+void CandidateMetrics::Set(control::CandidatePhase phase, bool is_fit,
+                           const control::ServerSpec& spec,
                            const control::CandidateEndpoint& report,
                            std::optional<endpoint::EndpointState> state) {
   const bool is_paused = !spec.stopped && spec.endpoint.pause_after_ms > 0 &&
@@ -48,7 +51,9 @@ void CandidateMetrics::Set(control::CandidatePhase phase, const control::ServerS
                          !report.wants_server;
   const bool wanted = !spec.stopped && !is_paused;
   series_->up.Add(series_->labels).Set(phase == control::CandidatePhase::kServing ? 1 : 0);
-  series_->standby.Add(series_->labels).Set(phase == control::CandidatePhase::kStandby ? 1 : 0);
+  series_->standby.Add(series_->labels)
+      .Set(phase == control::CandidatePhase::kStandby && is_fit ? 1 : 0);
+  series_->unfit.Add(series_->labels).Set(is_fit ? 0 : 1);
   series_->wanted.Add(series_->labels).Set(wanted ? 1 : 0);
   if (state && is_paused) state->activity = endpoint::Activity::kPaused;
   const absl::MutexLock lock(&mutex_);

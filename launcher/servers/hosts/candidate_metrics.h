@@ -21,7 +21,7 @@ class CandidateMetrics {
   ~CandidateMetrics();
 
   // The gauges are absent until the first call.
-  void Set(control::CandidatePhase phase, const control::ServerSpec& spec,
+  void Set(control::CandidatePhase phase, bool is_fit, const control::ServerSpec& spec,
            const control::CandidateEndpoint& report, std::optional<endpoint::EndpointState> state);
   void CountFailure();
 

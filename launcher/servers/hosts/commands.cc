@@ -11,11 +11,13 @@
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/servers/server_wait.h"
+#include "control/servers/switchover.h"
 #include "control/time_travel.h"
 #include "control/volume_view.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -29,6 +31,15 @@ absl::StatusOr<ServerSpec> ReadSpecOrNone(const control::Cluster& cluster,
                                           const std::string& volume) {
   auto spec = ServerRegister(cluster, volume).Read();
   return absl::IsNotFound(spec.status()) ? ServerSpec() : spec;
+}
+
+absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std::string& engine,
+                                      const std::string& volume) {
+  auto spec = ReadSpecOrNone(cluster, volume);
+  if (!spec.ok() || spec->engine == engine) return spec;
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {absl::StrCat("no ", engine, " was started on volume ", volume), "",
+                          control::Command({"status"})});
 }
 
 // A new generation then ends their backoff.
@@ -46,11 +57,8 @@ ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer&
   std::vector<std::string> standbys;
   for (const Candidate& candidate : candidates) {
     remote.hosts.push_back(candidate.name);
-    const bool is_idle = candidate.phase == control::CandidatePhase::kIdle;
-    if (candidate.phase == control::CandidatePhase::kStandby ||
-        (is_idle && server.spec.endpoint.pause_after_ms > 0)) {
+    if (control::StandsBy(candidate, server.spec) && candidate.is_fit())
       standbys.push_back(candidate.name);
-    }
     if (candidate.phase == control::CandidatePhase::kFailed) {
       launcher.options().say(
           absl::StrCat("warning: ", candidate.failure.what, ".  Next: ", candidate.failure.next));
@@ -277,16 +285,23 @@ absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerReque
   return server;
 }
 
+absl::StatusOr<ServerOnHosts> SwitchServerTo(Launcher& launcher, const std::string& engine,
+                                             const std::string& volume, const std::string& host) {
+  ASSIGN_OR_RETURN(const ServerSpec before, ReadSpecOf(launcher.cluster(), engine, volume));
+  ASSIGN_OR_RETURN(const ServerSpec spec,
+                   control::SwitchOver(launcher.cluster(), volume, before, host));
+  auto server = AwaitServerOnHosts(launcher, {.volume = volume, .spec = spec}, 0);
+  if (!server.ok() || server->address == Candidate{.name = host}.Address(spec.port)) return server;
+  return control::Failed(
+      absl::StatusCode::kUnavailable,
+      {host + " did not take over", server->summary, control::CandidateLogCommand(host, volume)});
+}
+
 absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
                                const std::string& volume) {
   const control::Cluster cluster = launcher.cluster();
-  auto spec = ReadSpecOrNone(cluster, volume);
+  auto spec = ReadSpecOf(cluster, engine, volume);
   if (!spec.ok()) return spec.status();
-  if (spec->engine != engine) {
-    return control::Failed(absl::StatusCode::kNotFound,
-                           {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                            control::Command({"status"})});
-  }
   if (!std::exchange(spec->stopped, true)) spec = ServerRegister(cluster, volume).Advance(*spec);
   absl::Status stopped = spec.ok() ? control::AwaitNoServer(cluster, volume) : spec.status();
   if (stopped.ok()) stopped = CheckNoServerMount(cluster, volume);

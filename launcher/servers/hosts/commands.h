@@ -25,6 +25,9 @@ absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher);
 
 // If every candidate fails to start it, the previous spec is restored.
 absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request);
+// Returns once `host` serves. The settings stay as they are.
+absl::StatusOr<ServerOnHosts> SwitchServerTo(Launcher& launcher, const std::string& engine,
+                                             const std::string& volume, const std::string& host);
 absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
                                const std::string& volume);
 absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,

@@ -99,6 +99,16 @@ tests:
         eval_time: 25m
         exp_samples: [{labels: '{volume="crashed"}', value: 1}, {labels: '{volume="gone"}', value: 1}]
 
+  - name: h1 lacks a library; h2 only gets its bundle late
+    interval: 1m
+    input_series:
+      - {series: 'hexad_server_unfit{volume="db", instance="h1"}', values: 1x10}
+      - {series: 'hexad_server_unfit{volume="db", instance="h2"}', values: 0x7 1x2}
+    promql_expr_test:
+      - expr: 'count by (instance) (ALERTS{alertname="HexadHostUnfit", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: [{labels: '{instance="h1"}', value: 1}]
+
   - name: n1's certificate has 20 days left and n1 dies; n2's is renewed
     interval: 1m
     input_series:

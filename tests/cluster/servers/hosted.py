@@ -40,12 +40,12 @@ class HostedTest(LoopbackTest):
         self.addCleanup(process.kill if role != "writer" else process.terminate)
         return process
 
-    def start_candidate(self, host, volume=None):
+    def start_candidate(self, host, volume=None, prefix=()):
         volume = volume or self.engine
         metrics = ["--metrics", f"{host}:{9410 + HOSTS.index(host)}"] if volume == self.engine else []
         self.candidates[host, volume] = self.spawn(
             host, "hexad", "writer", "serve", volume, "--secrets", self.etc(host) / "server", "--advertise", host,
-            "--state-dir", self.scratch / host / volume, *metrics)
+            "--state-dir", self.scratch / host / volume, *metrics, prefix=prefix)
 
     def server(self, volume):
         return next((one["server"] for one in self.status()["volumes"] if one["name"] == volume), None)

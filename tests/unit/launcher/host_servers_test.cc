@@ -11,10 +11,12 @@
 #include <vector>
 
 #include "control/servers/server_wait.h"
+#include "control/servers/switchover.h"
 #include "control/status/server_picture.h"
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/hosts/log_relay.h"
+#include "launcher/servers/hosts/server_needs.h"
 #include "launcher/servers/pool/console_response.h"
 
 namespace hexad::control {
@@ -68,6 +70,69 @@ TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
   EXPECT_EQ(decoded.epoch, 7);
   EXPECT_EQ(decoded.failure.what, "what");
   EXPECT_THAT(decoded.failure.why, testing::StartsWith(" [2J"));
+}
+
+TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
+  const std::string path(90, '/');
+  Candidate host = Host("h1", Phase::kServing);
+  host.fitness = {.bundle = 3, .needs = ServerNeeds{"10.11", std::vector(500, path)}};
+  const ServerNeeds needs = DecodeCandidate(CallerOf(host))
+                                .value_or(Candidate())
+                                .fitness.value_or(HostFitness())
+                                .needs.value_or(ServerNeeds());
+  EXPECT_EQ(needs.version, "10.11");
+  EXPECT_GT(needs.files.size(), 10);
+  EXPECT_THAT(needs.files, testing::Each(path));
+}
+
+TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
+  std::vector hosts = {Host("h1", Phase::kServing, 5), Host("h2", Phase::kStandby)};
+  const auto refusal = [&](const std::string& host) {
+    return StoryOf(CheckSwitchover(spec_, hosts, host)).why;
+  };
+  EXPECT_EQ(refusal("h2"), "h1 runs an older release");
+  hosts[0].fitness = hosts[1].fitness = HostFitness();
+  EXPECT_TRUE(CheckSwitchover(spec_, hosts, "h2").ok());
+  EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
+  hosts[1].fitness = {.obstacle = Story{"", "it lacks x", ""}};
+  EXPECT_EQ(refusal("h2"), "it lacks x");
+  const ServerStatus status = StatusOf(hosts).server_status;
+  EXPECT_EQ(status.supervisors.at(1).phase, "unfit");
+  EXPECT_EQ(status.problems.at(0).what, "h2 is not fit to run postgres on volume db");
+}
+
+TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {
+  Candidate unfit = Host("h2", Phase::kStandby);
+  unfit.fitness = {.obstacle = Story{"", "its disk hangs too", ""}};
+  std::vector peers = {unfit, FailedHost("h3", Phase::kStandby), Host("h4", Phase::kIdle)};
+  EXPECT_FALSE(HasSuccessor(peers, spec_));
+  peers.push_back(Host("h5", Phase::kStandby));
+  EXPECT_TRUE(HasSuccessor(peers, spec_));
+}
+
+TEST_F(HostServers, AServerNeedsItsProgramItsPluginsAndTheFilesThatItReads) {
+  const launcher::MappedCode code = launcher::ParseMappedCode(
+      "1-2 r-xp 0 fe:00 1   /usr/sbin/mariadbd (deleted)\n"
+      "2-3 rw-s 0 00:01 2   /dev/zero (deleted)\n"
+      "3-4 r-xp 0 fe:00 3   /opt/my plugins/audit.so\n"
+      "4-5 r-xp 0 fe:00 4   /usr/lib/x86_64-linux-gnu/libssl.so.3\n"
+      "5-6 r-xp 0 00:00 0   [vdso]\n");
+  EXPECT_THAT(code.files, testing::ElementsAre("/opt/my plugins/audit.so", "/usr/sbin/mariadbd"));
+  EXPECT_EQ(code.replaced, "/usr/sbin/mariadbd");
+  EXPECT_THAT(
+      launcher::FilesInOptions(launcher::Postgres(), {"-c", "config_file=/etc/a", "-c",
+                                                      "log_directory=/b", "-c", "ident_file=c/d"}),
+      testing::ElementsAre("/etc/a"));
+}
+
+TEST_F(HostServers, OnlyRedisOpensTheDataOfAnOlderVersion) {
+  using launcher::FindUnmetNeed;
+  EXPECT_EQ(launcher::ParseEngineVersion("Redis server v=7.0.15 malloc=jemalloc-5.3.0"), "7.0");
+  EXPECT_EQ(launcher::ParseEngineVersion("mariadbd  Ver 10.11.6-MariaDB-0+deb12u1"), "10.11");
+  EXPECT_FALSE(FindUnmetNeed(launcher::Redis(), "10.0", {"7.0"}));
+  EXPECT_TRUE(FindUnmetNeed(launcher::Redis(), "7.0", {"8.0"}));
+  EXPECT_FALSE(FindUnmetNeed(launcher::Mariadb(), "10.11", {"10.11"}));
+  EXPECT_TRUE(FindUnmetNeed(launcher::Mariadb(), "11.8", {"10.11"}));
 }
 
 TEST_F(HostServers, MalformedReportsAreIgnored) {

@@ -1,0 +1,81 @@
+#include "cli/hosts/doctor_servers.h"
+
+#include <cerrno>
+#include <chrono>
+#include <future>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "control/servers/candidates.h"
+#include "process/sockets.h"
+#include "topology/address.h"
+
+namespace hexad::cli {
+namespace {
+
+// Empty if it answers. Nothing listens on a standby, so there a refusal is an answer.
+std::string WhyPortIsSilent(const control::SupervisorPicture& host, int port) {
+  const auto addresses = process::ResolveTcp(host.candidate, absl::StrCat(port));
+  if (!addresses.ok()) return std::string(addresses.status().message());
+  int error = 0;
+  for (const process::SocketAddress& address : *addresses) {
+    if (process::ConnectTcp(address, {.timeout = std::chrono::seconds(2)}).is_open()) return "";
+    error = errno;
+    if (error == ECONNREFUSED && !host.active) return "";
+  }
+  return std::generic_category().message(error);
+}
+
+std::optional<Finding> CheckServerPort(const std::string& volume,
+                                       const control::SupervisorPicture& host, int port) {
+  const std::string why = WhyPortIsSilent(host, port);
+  if (why.empty()) return std::nullopt;
+  return Finding{
+      Severity::kProblem,
+      absl::StrCat("this machine cannot reach ",
+                   control::Candidate{.name = host.candidate}.Address(port),
+                   host.active ? ", the server of volume " : ", a standby for volume ", volume),
+      why,
+      absl::StrCat("allow port ", port,
+                   " in that host's firewall, for the clients and this machine")};
+}
+
+}  // namespace
+
+void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings) {
+  std::vector<std::future<std::optional<Finding>>> checks;
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    const control::ServerStatus& status = volume.server_status;
+    const auto address = topology::ParseAddress(volume.server_address);
+    if (!address || status.state != "up" ||
+        (status.endpoint && status.endpoint->pause_after_ms > 0))
+      continue;
+    for (const control::SupervisorPicture& host : status.supervisors) {
+      checks.push_back(
+          std::async(std::launch::async, CheckServerPort, volume.name, host, address->port));
+    }
+  }
+  for (auto& check : checks) {
+    if (const std::optional<Finding> finding = check.get()) findings.push_back(*finding);
+  }
+}
+
+void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
+                             const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    for (const control::Candidate& host : control::CandidatesOf(cluster.callers, volume.name)) {
+      if (!host.fitness || host.fitness->bundle <= record.deployment.serial) continue;
+      findings.push_back(
+          {Severity::kProblem, "this directory is an old copy",
+           absl::StrCat("its newest bundle is ", record.deployment.serial, ", and ", host.name,
+                        " has ", host.fitness->bundle),
+           "use the newest copy, or see \"If the directory is lost\" in docs/guides/deploy.md"});
+      return;
+    }
+  }
+}
+
+}  // namespace hexad::cli
