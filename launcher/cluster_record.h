@@ -65,6 +65,8 @@ struct Deployment {
   bool insecure = false;  // no certificates between Hexad's processes
   uint64_t id = 0;        // in every bundle, so that a host recognizes another cluster's
   int serial = 0;         // of the newest bundles
+  std::vector<uint64_t> lineage =
+      {};  // a random id for each of the latest serials, the newest last
 };
 
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the

@@ -78,6 +78,7 @@ void HostedServerFields(JsonValue json, HostedServer& server) {
 void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.Field("id", deployment.id, HexIdentity);
   json.Field("serial", deployment.serial);
+  json.OmittedIfEmpty("lineage", deployment.lineage, ListOf(HexIdentity));
   json.Field("insecure", deployment.insecure);
   json.Field("hosts", deployment.hosts, ListOf(HostRecordFields));
   json.Require(!deployment.hosts.empty(), "no hosts");

@@ -52,7 +52,7 @@ void AddJoin(CLI::App& app, Session& session) {
                    "Only install the files, into DIR/etc/hexad; create no user and start no unit")
       ->type_name("DIR");
   verb->add_flag("--force", request->force,
-                 "Accept a bundle of another cluster or host, or an older one");
+                 "Accept a bundle of another cluster or host, or of an old directory");
   verb->add_flag("--dry-run", request->dry_run,
                  "Check the bundle and show the changes; change nothing");
   verb->callback([&session, request] {

@@ -175,7 +175,8 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
     if (!issued.ok()) return issued.status();
     AddCertificate(proto::tls::NameOf(role), *issued, files);
   }
-  return EncodeBundle({deployment.id, deployment.serial, host.name}, std::move(files));
+  return EncodeBundle({deployment.id, deployment.serial, host.name, {}, deployment.lineage},
+                      std::move(files));
 }
 
 // libpq's password file. It names each host, so that the password goes to no other.
@@ -209,6 +210,13 @@ absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
                                       kSecretMode);
 }
 
+void RaiseSerial(Deployment& deployment) {
+  constexpr size_t kMaxLineage = 100;
+  ++deployment.serial;
+  deployment.lineage.push_back(RandomId());
+  if (deployment.lineage.size() > kMaxLineage) deployment.lineage.erase(deployment.lineage.begin());
+}
+
 // REQUIRES: the directory's lock.
 absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   if (absl::Status created = CreateMissingSecrets(dir, plan); !created.ok()) return created;
@@ -221,7 +229,7 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
     std::filesystem::create_directory(dir.folder() + part, error);
     if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + dir.folder() + part);
   }
-  ++plan.record.deployment.serial;
+  RaiseSerial(plan.record.deployment);
   absl::Status done = dir.Save(plan.record);
   if (done.ok()) done = dir.EnsureTopologyFile();
   if (done.ok()) done = WriteBundles(dir, *authority, *password);

@@ -58,6 +58,9 @@ absl::StatusOr<Manifest> ManifestFromJson(const nlohmann::json& from) {
     }
     manifest.checksums[path] = HexValue(checksum);
   }
+  for (const nlohmann::json& id : from.value("lineage", nlohmann::json::array())) {
+    manifest.lineage.push_back(HexValue(id));
+  }
   return manifest;
 }
 
@@ -71,6 +74,12 @@ std::string UnitOfFile(const std::string& path) {
     return "hexad-server@" + path.substr(kServerEnvironment.size());
   }
   return "hexad-node@" + path.substr(kEnvironment.size());
+}
+
+bool Manifest::MayDescendFrom(const Manifest& earlier) const {
+  const auto age = static_cast<size_t>(int64_t{serial} - earlier.serial);
+  if (age >= lineage.size()) return age > 0 || checksums == earlier.checksums;
+  return !earlier.lineage.empty() && lineage[lineage.size() - 1 - age] == earlier.lineage.back();
 }
 
 std::set<std::string> Manifest::Units() const {
@@ -88,6 +97,7 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
                         {"host", std::move(manifest.host)},
                         {"files", nlohmann::json::object()}};
   for (const auto& [path, contents] : files) out["files"][path] = HexText(Checksum(contents));
+  for (const uint64_t id : manifest.lineage) out["lineage"].push_back(HexText(id));
   files[kManifestFile] = out.dump(2) + "\n";
   return WriteTar(files);
 }

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "launcher/hosts/tar.h"
@@ -22,7 +23,10 @@ struct Manifest {
   int serial = 0;
   std::string host;
   std::map<std::string, uint64_t> checksums = {};  // by path
+  std::vector<uint64_t> lineage = {};  // Deployment::lineage; empty from release 0.2.0 and before
 
+  // False if two copies of the directory made them. REQUIRES: `earlier` has no higher serial.
+  bool MayDescendFrom(const Manifest& earlier) const;
   // The systemd units to enable. They follow from the files in env/.
   std::set<std::string> Units() const;
 };

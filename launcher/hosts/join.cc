@@ -61,6 +61,24 @@ std::string NodeUnitsOf(const Manifest& manifest) {
   return absl::StrJoin(units, " ");
 }
 
+// Beyond a renewal of the certificates.
+std::string DescribeChanges(const Manifest& installed, const Manifest& next) {
+  std::vector<std::string> changes;
+  for (const auto& [path, checksum] : installed.checksums) {
+    const auto found = next.checksums.find(path);
+    if (found == next.checksums.end()) {
+      changes.push_back(UnitOfFile(path).empty() ? "delete " + path : "stop " + UnitOfFile(path));
+    } else if (found->second != checksum && path.find("/tls.") == std::string::npos) {
+      changes.push_back("change " + path);
+    }
+  }
+  for (const std::string& unit : next.Units()) {
+    if (!installed.Units().contains(unit)) changes.push_back("start " + unit);
+  }
+  return "it would " +
+         (changes.empty() ? "only replace certificates" : absl::StrJoin(changes, ", "));
+}
+
 // Returns the manifest of the previous join, if there was one.
 absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& request,
                                                        const Manifest& next,
@@ -99,10 +117,17 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
                              "use its own bundle" + force});
   }
   if (installed->serial > next.serial) {
-    return control::Refused({bundle + " is older than the installed bundle",
-                             absl::StrCat("its serial is ", next.serial,
-                                          ", and the installed one's is ", installed->serial),
-                             "copy the newest bundle" + force});
+    return control::Refused(
+        {bundle + " is older than the installed bundle",
+         absl::StrCat("its serial is ", next.serial, ", and the installed one's is ",
+                      installed->serial, "; ", DescribeChanges(*installed, next)),
+         "copy the newest bundle" + force});
+  }
+  if (!next.MayDescendFrom(*installed)) {
+    return control::Refused(
+        {bundle + " was made from an old copy of the cluster's directory",
+         DescribeChanges(*installed, next),
+         "use the newest copy, or repeat the options of hexad init that it missed" + force});
   }
   return std::optional(*installed);
 }

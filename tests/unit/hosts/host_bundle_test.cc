@@ -215,6 +215,29 @@ TEST_F(InitAndJoin, TheCaIsReplacedOnlyIfBothOfItsFilesAreGone) {
               testing::IsSupersetOf({"node/ca.crt", "server/password"}));
 }
 
+TEST_F(InitAndJoin, ARestoredDirectoryNeverCatchesUpButAHostMaySkipBundles) {
+  fs::copy(Path("prod"), Path("restored"), fs::copy_options::recursive);
+  Init({.serve = {"redis:cart"}});
+  ASSERT_TRUE(Join("prod/h1.tar").ok());
+  for (int renewal = 0; renewal < 3; ++renewal) {
+    Init({}, "restored");
+    EXPECT_EQ(control::StoryOf(Join("restored/h1.tar").status()).why,
+              "it would stop hexad-server@cart");
+    Init({});
+  }
+  EXPECT_TRUE(Join("prod/h1.tar").ok());
+}
+
+TEST(BundleLineage, AnOlderReleaseMayHaveMadeEitherBundle) {
+  const Manifest old{.serial = 2, .host = "h1", .checksums = {{"computes", 1}}};
+  const Manifest next{.serial = 3, .host = "h1", .lineage = {30}};
+  EXPECT_TRUE(old.MayDescendFrom(old));
+  EXPECT_TRUE(next.MayDescendFrom(old));
+  EXPECT_TRUE((Manifest{.serial = 4, .host = "h1"}).MayDescendFrom(next));
+  EXPECT_FALSE((Manifest{.serial = 2, .host = "h1"}).MayDescendFrom(old));
+  EXPECT_FALSE((Manifest{.serial = 3, .host = "h1", .lineage = {20, 30}}).MayDescendFrom(old));
+}
+
 TEST_F(InitAndJoin, DryRunsWriteNothing) {
   ASSERT_TRUE(InitDirectory(Path("new"), {.hosts = "h1,h2,h3"}, /*dry_run=*/true).ok());
   EXPECT_FALSE(fs::exists(Path("new")));
