@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
@@ -23,6 +24,35 @@ std::string PostgresLine(const std::string& name, const std::string& value) {
   return absl::StrCat(name == "config_file" ? "include" : name + " =", " '", escaped, "'");
 }
 
+// No rule may do without TLS or a password.
+bool IsSafeAccessRule(const std::vector<std::string>& fields) {
+  const auto is_plain = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains("_$+.:/,-", static_cast<char>(c));
+  };
+  if (fields.size() != 5 || !std::ranges::all_of(absl::StrJoin(fields, ""), is_plain)) return false;
+  if (fields[4] == "reject") return fields[0] == "host" || fields[0] == "hostssl";
+  return fields[0] == "hostssl" && fields[4] == "scram-sha-256";
+}
+
+// The option's line has them without comments, and separated by semicolons.
+void ParseAccessRules(const std::string& text, ServerOption& option) {
+  std::vector<std::string> rules;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    for (const absl::string_view rule :
+         absl::StrSplit(line.substr(0, line.find('#')), ';', absl::SkipWhitespace())) {
+      const std::vector<std::string> fields =
+          absl::StrSplit(rule, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
+      rules.push_back(absl::StrJoin(fields, " "));
+      if (IsSafeAccessRule(fields)) continue;
+      option.refusal =
+          absl::StrCat("rule ", rules.size(),
+                       " is not hostssl DATABASE USER ADDRESS, and then scram-sha-256 or reject");
+      return;
+    }
+  }
+  option.line = PostgresLine(option.name, absl::StrJoin(rules, ";"));
+}
+
 ServerOption PostgresOption(const std::string& assignment, std::vector<std::string> words) {
   const size_t equals = assignment.find('=');
   const std::string name =
@@ -35,6 +65,8 @@ ServerOption PostgresOption(const std::string& assignment, std::vector<std::stri
     option.refusal = "write options as -c NAME=VALUE";
   } else if (name == "port") {
     option.refusal = "set the port with --port, before the --";
+  } else if (name == "hexad.hba") {
+    ParseAccessRules(assignment.substr(equals + 1), option);
   } else if (name == "data_directory") {
     option.refusal =
         absl::StrCat("the data must be in the volume; import ", assignment.substr(equals + 1),

@@ -305,8 +305,9 @@ set_password() {
 
 # The socket is for the supervisor's probes, which do not log in.
 require_tls() {
+  own_rules=$(option_lines hexad.hba | cut -d "'" -f 2 | tr ';' '\n') # postgres.cc has checked them
   set_password
-  store_access pg_hba.conf 'hostssl all all all scram-sha-256
+  store_access pg_hba.conf "$own_rules$newline"'hostssl all all all scram-sha-256
 hostssl replication all all scram-sha-256
 local postgres postgres scram-sha-256'
   pins="listen_addresses=* hba_file=$access/pg_hba.conf password_encryption=scram-sha-256 ssl=on
@@ -356,6 +357,7 @@ serve() {
     # shellcheck disable=SC2086 # one line per pin
     printf '%s\n' $pins | sed -nE "s/^(listen_addresses|unix_socket_directories)=(.*)/\1 = '\2'/p" >>hexad.conf
   else
+    case $options in *"hexad.hba$tab"*) notice "hexad.hba applies only on hosts; here, set hba_file" ;; esac
     report_exposure
   fi
   give_way

@@ -135,7 +135,7 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
     return made;
   const auto candidates = control::ListCandidates(cluster, request.volume);
   if (!candidates.ok()) return candidates.status();
-  if (absl::Status known = CheckHostsKnowEndpoints(*after, *candidates); !known.ok()) return known;
+  if (absl::Status known = CheckHostsKnowSettings(*after, *candidates); !known.ok()) return known;
   const bool differs = *after != *before;
   const bool restarts = request.restart || AreBackingOff(*candidates) || control::IsHeld(*before);
   if (differs && !restarts) SkipRestartIfPossible(*before, *after);

@@ -109,9 +109,18 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
   return spec;
 }
 
-absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
-                                     const std::vector<control::Candidate>& candidates) {
+absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
+                                    const std::vector<control::Candidate>& candidates) {
+  const Engine* engine = FindEngine(spec.engine);
+  const bool has_rules =
+      engine != nullptr &&
+      std::ranges::count(engine->parse(spec.options), "hexad.hba", &ServerOption::name) > 0;
   for (const control::Candidate& candidate : candidates) {
+    if (has_rules && !candidate.fitness) {
+      return control::Refused({candidate.name + " would ignore hexad.hba",
+                               "it runs an older release",
+                               "upgrade that host (docs/guides/upgrades.md)"});
+    }
     if (candidate.endpoint || !spec.endpoint.exists()) continue;
     return control::Refused(
         {candidate.name + " cannot run an endpoint",

@@ -18,8 +18,8 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
     const std::map<std::string, control::ServerSpec>& all);
 
-// Refuses an endpoint while a host would ignore it.
-absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
-                                     const std::vector<control::Candidate>& candidates);
+// Refuses an endpoint or access rules while a host would ignore them.
+absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
+                                    const std::vector<control::Candidate>& candidates);
 
 }  // namespace hexad::launcher

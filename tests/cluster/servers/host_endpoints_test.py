@@ -44,6 +44,20 @@ class HostEndpointsTest(HostedTest):
         self.assert_refused("login rejected", user="hexad_pool")
         self.assert_refused("login rejected", dbname="pgbouncer")
 
+    def check_own_access_rules(self):
+        self.assertIn("rule 1 is not hostssl", self.hexad(
+            "postgres", "--", "-c", "hexad.hba=hostssl all all all trust # reject", code=USAGE))
+        self.hexad("postgres", "--", "-c", "hexad.hba=# only one; no other\r\nhostssl  postgres app all scram-sha-256;"
+                                           "host all app all reject\r\n")
+        self.assertEqual(query(self.at(HOSTS[0]), "SELECT 1", user="app", password="later"), 1)
+        self.assert_refused("pg_hba.conf rejects", user="app", password="later", dbname="template1")
+
+    def check_pool_hides_a_switchover(self):
+        target = next(host for host in HOSTS if host != self.active_host())
+        with Load({self.at(host): INSERT for host in HOSTS}, sessions=1):
+            self.hexad("postgres", "--switch-to", target)
+        self.assertEqual(self.active_host(), target)
+
     def check_pool_hides_a_backtrack(self):
         with Load({self.at(host): INSERT for host in HOSTS}, sessions=1) as load:
             before = query(self.at(HOSTS[0]), "SELECT clock_timestamp()::text")
@@ -145,10 +159,12 @@ class HostEndpointsTest(HostedTest):
         self.assertIn("any host takes clients", self.hexad("postgres", "--pool"))
         self.check_pool_logins()
         self.check_pool_hides_a_backtrack()
+        self.check_pool_hides_a_switchover()
         if LONG:
             self.check_pool_hides_the_restart_of_a_candidate()
             self.check_a_killed_backtrack_ends_its_hold()
         self.check_pause()
+        self.check_own_access_rules()
         if LONG:
             self.check_a_lost_host_ends_its_sessions()
             self.check_failover_behind_the_endpoint()

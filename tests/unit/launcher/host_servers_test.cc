@@ -372,11 +372,11 @@ TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
 
 TEST_F(HostEndpoints, AnOlderReleaseIsRefusedAndNamed) {
   const Candidate old = Host("old", Phase::kServing, 5);
-  EXPECT_TRUE(launcher::CheckHostsKnowEndpoints(spec_, paused_).ok());
-  EXPECT_EQ(ExitCodeOf(launcher::CheckHostsKnowEndpoints(spec_, {old})), ExitCode::kRefused);
+  EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, paused_).ok());
+  EXPECT_EQ(ExitCodeOf(launcher::CheckHostsKnowSettings(spec_, {old})), ExitCode::kRefused);
   EXPECT_THAT(StatusOf({old}).server_status.notes.at(0).what, testing::StartsWith("old has no"));
   spec_.endpoint = {};
-  EXPECT_TRUE(launcher::CheckHostsKnowEndpoints(spec_, {old}).ok());
+  EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, {old}).ok());
 }
 
 TEST_F(HostEndpoints, InternalPortsCollideWithNoOther) {
