@@ -203,7 +203,7 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
         {Severity::kProblem, node.id + " has a full disk, and falls behind its peers",
          "it stores no more log, so deleting data frees no space on it",
          absl::StrCat("enlarge its disk; or ", control::Command({"replace", node.id}),
-                      "; or delete data, let it expire, and run ",
+                      "; or delete data, let it expire, and rebuild the node: ",
                       control::Command({"wipe", node.id}), " (docs/guides/troubleshooting.md)")});
   }
 }

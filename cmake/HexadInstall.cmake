@@ -66,7 +66,9 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS ca-certificates) # backups to S3 over HTTPS
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/cluster-scripts/deploy/debian/postinst)
+set(debian ${PROJECT_SOURCE_DIR}/cluster-scripts/deploy/debian)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
+set(CPACK_INSTALLED_DIRECTORIES ${debian}/etc etc) # only in the package
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "postgresql-client, sqlite3, fuse3") # hexad sql, hexad sqlite, hexad mount
 # hexad postgres --pool, and what find_package(hexad) looks for.
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS

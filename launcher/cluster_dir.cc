@@ -119,6 +119,20 @@ void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
   record.bench_metrics = Loopback(BenchMetricsPort(block));
 }
 
+absl::Status NoClusterIn(const std::string& shown) {
+  control::Story story{"no cluster in " + shown, "", "start one: " + control::Command({"up"})};
+  if (access("/etc/hexad/topology.toml", F_OK) == 0) {
+    story.why =
+        "this host has joined a cluster, which is managed with --dir on the machine where hexad "
+        "init ran";
+    story.next = "to check it from here, as root: " +
+                 control::Command({"status", "--wait", "--timeout", "5s", "--topology",
+                                   "/etc/hexad/topology.toml"});
+    if (access("/etc/hexad/node", F_OK) == 0) story.next += " --tls /etc/hexad/node";
+  }
+  return control::Failed(absl::StatusCode::kNotFound, story);
+}
+
 }  // namespace
 
 ClusterDir::ClusterDir(std::string folder, std::string shown, ClusterRecord record)
@@ -134,15 +148,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
   const std::string folder = Absolute(shown);
   if (!fs::exists(RecordFile(folder))) {
     absl::Status usable = CheckUsable(folder, shown);
-    if (usable.ok()) {
-      const char* const why = access("/etc/hexad/topology.toml", F_OK) == 0
-                                  ? "this host has joined a cluster, which is managed with --dir "
-                                    "on the machine where hexad init ran"
-                                  : "";
-      return control::Failed(absl::StatusCode::kNotFound,
-                             {absl::StrCat("no cluster in ", shown), why,
-                              absl::StrCat("start one: ", control::Command({"up"}))});
-    }
+    if (usable.ok()) return NoClusterIn(shown);
     if (!absl::IsAlreadyExists(usable)) return usable;  // somebody made one just now
   }
   auto text = hexad::process::ReadFile(RecordFile(folder));

@@ -17,7 +17,9 @@
 #include "control/base/explain.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/machine/run_program.h"
+#include "process/mount_table.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -230,6 +232,27 @@ absl::Status InstallFiles(const Bundle& bundle, const std::optional<Manifest>& b
   return InstallFile(kManifestFile, bundle.files.at(kManifestFile), group, result);
 }
 
+// Without its disk, a node would be rebuilt on the root file system. No join removes this condition,
+// because the disk may be missing right then.
+absl::Status RequireMountedDisks(const std::set<std::string>& units) {
+  const process::MountTable mounts = process::MountTable::Of();
+  for (const std::string& unit : units) {
+    if (!unit.starts_with("hexad-node@")) continue;
+    std::string disk = "/var/lib/hexad/" + unit.substr(unit.find('@') + 1);
+    if (!mounts.At(disk)) disk = "/var/lib/hexad";
+    const std::string directory = absl::StrCat("/etc/systemd/system/", unit, ".service.d");
+    const std::string file = directory + "/hexad-disk.conf";
+    if (!mounts.At(disk) || access(file.c_str(), F_OK) == 0) continue;
+    if (mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST)
+      return absl::ErrnoToStatus(errno, "cannot create " + directory);
+    RETURN_IF_ERROR(process::WriteFileAtomically(
+        file, absl::StrCat("# From hexad join. Delete it if the data no longer has a disk of its "
+                           "own.\n[Unit]\nAssertPathIsMountPoint=",
+                           disk, "\n")));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SwitchUnits(const std::string& action, const std::set<std::string>& units) {
   if (units.empty()) return absl::OkStatus();
   std::vector<std::string> argv = {"systemctl", action, "--now"};
@@ -260,6 +283,7 @@ absl::StatusOr<JoinResult> JoinHost(const JoinRequest& request) {
   // A stricter umask would hide a new file from its readers until SetAccess.
   const mode_t old_umask = umask(022);
   absl::Status status = InstallFiles(*bundle, *before, group, result);
+  if (status.ok() && with_systemd) status = RequireMountedDisks(result.units);
   umask(old_umask);
   if (status.ok() && with_systemd) status = SwitchUnits("enable", result.units);
   if (!status.ok()) return status;

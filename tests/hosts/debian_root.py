@@ -7,7 +7,8 @@ import shutil
 import subprocess
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "hexad/hosts"
-BASE_PACKAGES = {"systemd-sysv", "dbus", "apt", "openssh-server", "postgresql", "postgresql-client", "sqlite3", "fuse3"}
+BASE_PACKAGES = {"systemd-sysv", "dbus", "apt", "openssh-server", "postgresql", "postgresql-client", "sqlite3", "fuse3",
+                 "needrestart"}
 
 
 def output(*words):

@@ -34,21 +34,16 @@ class Systemd(DeploymentTest):
 
     def test_power_cut_of_each_host_as_the_primary(self):
         for host in self.cluster.hosts.values():
-            if (primary := self.cluster.primary()) is not host:
-                self.switch_over(primary, to=host)
+            self.switch_over(to=host)
             host.power_off()
             self.load.check()
             self.assertEqual(self.cluster.psql("select pg_is_in_recovery()"), "f")
             host.power_on()
             self.cluster.wait_until_healthy()
 
-    def switch_over(self, primary, to):
-        stopped = [host for host in self.cluster.standbys() if host is not to] + [primary]
-        for host in stopped:
-            host.systemctl("stop", "hexad-server@postgres")
+    def switch_over(self, to):
+        self.cluster.hexad("postgres", "--switch-to", to.name)
         self.load.wait_for_commit()
-        for host in stopped:
-            host.systemctl("start", "hexad-server@postgres")
         self.cluster.wait_until_healthy()
         self.assertIs(self.cluster.primary(), to)
 
@@ -130,6 +125,47 @@ class Systemd(DeploymentTest):
         first.systemctl("start", "hexad-runner")
         cluster.hexad("backup", "stop", "postgres")
 
+    def test_package_is_exempt_from_needrestart_and_doctor_notes_old_code(self):
+        primary, before = self.cluster.primary(), self.processes()
+        primary.run("sh", "-ec", 'for f in /usr/lib/*/libssl.so.3; do cp "$f" "$f.new"; mv "$f.new" "$f"; done')
+        output = primary.run("sh", "-c", "needrestart -l -r a 2>&1")
+        self.assertIn("hexad-compute", output.partition("deferred")[2])
+        self.assertEqual(self.processes(), before)
+        lab.wait_for("doctor's note", lambda: re.search("still runs the old .*libssl", self.cluster.hexad("doctor")), 1)
+        self.switch_over(to=self.cluster.standbys()[0])
+        self.assertNotIn("still runs the old", self.cluster.hexad("doctor"))
+
+    def test_package_leaves_only_data_after_a_purge(self):
+        host = self.cluster.standbys()[0]
+        host.run("apt-get", "purge", "-y", "hexad")
+        self.assertEqual(host.systemctl("list-units", "--state=active", "--no-legend", "hexad-*"), "")
+        self.assertEqual(host.run("find", "/etc/systemd", "/var/cache/hexad", "-name", "hexad-*", "-o", "-name",
+                                  "tls.pem"), "")
+        self.assertFalse(host.path("/etc/hexad/node").exists())
+        self.assertEqual(len(list(host.path("/var/lib/hexad").glob("n?"))), 2)
+        self.cluster.install(host, self.cluster.package)
+        self.cluster.admin.run("scp", f"prod/{host.name}.tar", f"root@{host.name}:")
+        host.run("hexad", "join", f"{host.name}.tar")
+
+    def test_package_starts_no_node_without_its_disk(self):
+        host = self.cluster.standbys()[0]
+        host.run("mount", "--bind", "/var/lib/hexad", "/var/lib/hexad")
+        host.run("hexad", "join", f"{host.name}.tar")
+        host.shut_down()
+        host.power_on()
+        self.assertEqual(host.systemctl("list-units", "--state=active", "--no-legend", "hexad-node@*"), "")
+        self.assertIn("Assertion failed", host.run("journalctl", "--boot", "-u", "hexad-node@*"))
+        host.run("sh", "-c", "rm /etc/systemd/system/hexad-node@*/hexad-disk.conf")
+        host.run("hexad", "join", f"{host.name}.tar")
+
+    def test_package_offers_the_server_to_the_oom_killer_and_status_on_a_host(self):
+        primary = self.cluster.primary()
+        self.assertEqual(self.cluster.psql("select pg_read_file('/proc/self/oom_score_adj')"), "0")
+        self.assertCountEqual(primary.systemctl("show", "-pOOMPolicy,OOMScoreAdjust", "hexad-server@postgres").split(),
+                              ["OOMPolicy=continue", "OOMScoreAdjust=-900"])
+        advice = primary.run("sh", "-c", "! hexad status 2>&1")
+        primary.run("sh", "-c", re.search("hexad status --wait .*", advice)[0])
+
     def test_renewal_restarts_nothing(self):
         before = self.processes(), self.cluster.server_started()
         self.check_renewal(lambda: self.cluster.follow_guide("Renew certificates"))
@@ -160,8 +196,7 @@ class Systemd(DeploymentTest):
         old.power_off()
         cluster.wait_until_healthy()
         # Now the quorum and the server depend on the new host.
-        if (primary := cluster.primary()) is not new:
-            self.switch_over(primary, to=new)
+        self.switch_over(to=new)
         cluster.hosts["h1"].power_off()
         self.load.check()
         self.assertEqual(cluster.psql("select host(inet_server_addr())"), new.address)

@@ -6,6 +6,9 @@ umask 022
 # The caller's soft limits on memory, file size, open files and CPU time do not apply to a server.
 # shellcheck disable=SC3045 # dash, bash and BusyBox have these options
 for limit in d f n t v; do ulimit -S -$limit "$(ulimit -H -$limit)"; done
+# Nor does the protection from the OOM killer that hexad-server@.service sets.
+read -r oom_score </proc/self/oom_score_adj
+[ "$oom_score" != -900 ] || echo 0 >/proc/self/oom_score_adj
 tab=$(printf '\t')
 newline='
 '
