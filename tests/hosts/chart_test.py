@@ -80,6 +80,20 @@ class Chart(unittest.TestCase):
         self.assertIn(" --cache 2GiB --cache-disk 0 --listen ", command(cache="2GiB", cacheDisk="0"))
         self.assert_refused("cacheDisk", servers=[SERVER | {"cacheDisk": "1GiB, --force"}])
 
+    def test_placement_reaches_every_pod(self):
+        def pods(**values):
+            objects = self.render(generateSecrets=False, **values)
+            return [item["spec"]["template"] for (kind, _), item in objects.items()
+                    if kind in ("StatefulSet", "Deployment")]
+        placement = {"nodeSelector": {"disk": HOSTILE[3]}, "tolerations": [{"operator": "Exists"}],
+                     "affinity": {"nodeAffinity": {}}, "priorityClassName": "123"}
+        plain, placed = pods(), pods(**placement, podLabels={"team": "no", "app.kubernetes.io/name": "other"})
+        self.assertEqual(len(placed), 4)
+        for before, after in zip(plain, placed):
+            self.assertEqual(after["spec"], before["spec"] | placement)
+            self.assertEqual(after["metadata"]["labels"], before["metadata"]["labels"] | {"team": "no"})
+        self.assertEqual(pods(podLabels=None, **dict.fromkeys(placement)), plain)  # as with --reuse-values
+
     def test_conflicts_are_refused(self):
         self.assert_refused("zones", zones=ZONES[:2])
         self.assert_refused("zone b is listed twice", zones=[ZONES[0], *ZONES[:2]])

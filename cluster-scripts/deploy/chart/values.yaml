@@ -18,6 +18,13 @@ generateSecrets: true
 exposeMetrics: false
 clusterDomain: cluster.local
 
+# For all pods.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+podLabels: {}
+
 # A change restarts the storage nodes, one at a time.
 nodeAnnotations: {}
 resources:

@@ -51,6 +51,16 @@
 automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: [{{ range .Values.imagePullSecrets }}{name: {{ quote . }}}, {{ end }}]
+{{- range $name, $value := pick .Values "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+{{- if $value }}
+{{ $name }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* (list ROOT COMPONENT): the user's labels cannot replace those that select the pod. */}}
+{{- define "hexad.podLabels" }}
+{{- merge (include "hexad.labels" . | fromJson) ((first .).Values.podLabels | default dict) | toJson }}
 {{- end }}
 
 {{- define "hexad.image" -}}

@@ -13,7 +13,7 @@ spec:
   strategy: {type: Recreate} # only one may form the cluster
   selector: {matchLabels: {{ $labels }}}
   template:
-    metadata: {labels: {{ $labels }}}
+    metadata: {labels: {{ include "hexad.podLabels" (list . "admin") }}}
     spec:
       {{- include "hexad.pod" . | nindent 6 }}
       {{- include "hexad.unprivilegedPod" . | nindent 6 }}

@@ -50,7 +50,7 @@ spec:
       spec: {storageClassName: created-by-helm, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ include "hexad.podLabels" (list . "node") }}
       annotations: {{ toJson .Values.nodeAnnotations }}
     spec:
       {{- include "hexad.pod" . | nindent 6 }}

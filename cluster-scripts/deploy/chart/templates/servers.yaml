@@ -18,7 +18,7 @@ spec:
   minReadySeconds: 10
   selector: {matchLabels: {{ $labels }}}
   template:
-    metadata: {labels: {{ $labels }}}
+    metadata: {labels: {{ include "hexad.podLabels" $component }}}
     spec:
       {{- include "hexad.pod" $ | nindent 6 }}
       shareProcessNamespace: true # the pod's first process reaps orphans
