@@ -210,8 +210,8 @@ absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::Ra
   next.healing = std::max(next.healing, order.healing);
   for (const quorum::Voter& voter : next.voters)
     next.healing = std::max(next.healing, voter.healing);
-  if (next.healing > quorum::kMaxHealing || next.cluster != order.cluster) {
-    return absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
+  if (next.healing > quorum::kMaxHealing) {
+    return absl::InvalidArgumentError("a healing that none could follow");
   }
   const NodeId& held = old.seat == NodeId() ? self.node : old.seat;
   next.votes = old.votes && LastHealing(next.voters, held) == LastHealing(old.voters, held);
@@ -236,6 +236,11 @@ absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::Ra
 void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
   const quorum::RaiseFloor& order = asked.order;
   absl::Status status = order.admit ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
+  if (status.ok() && latest_identity_.cluster != order.cluster) {
+    // The refusal waits until the new cluster id is durable, so that the next report shows it.
+    status = absl::FailedPreconditionError("it has just moved to another cluster");
+    return PersistIdentity({asked.call, {}, /*forms=*/false, std::move(status)}, out);
+  }
   auto next = WithFloor(latest_identity_, order, options_);
   status.Update(next.status());
   if (!status.ok()) {
