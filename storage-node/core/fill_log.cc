@@ -62,6 +62,20 @@ Lsn TailBegins(const WantedTimeline& wanted, const Holder& holder) {
   return known;
 }
 
+// A member keeps serving while it rebuilds, so a recovery may end between a request and its response.
+bool MayBeCutOff(const SegmentTimelines& timelines, const WantedTimeline& wanted,
+                 const Boxcar& boxcar) {
+  const SegmentTimeline* own = timelines.Find(wanted.id);
+  if (!timelines.serves() || own == nullptr || boxcar.header.first_lsn <= wanted.vdl) return false;
+  if (own->adopting > 0) return true;
+  const PgPath& begun = own->log.begun();
+  if (begun.path.epoch() <= wanted.path.path.epoch()) return false;
+  const auto keeps = [&boxcar](const quorum::Branch& branch) {
+    return boxcar.header.first_lsn <= branch.end.at && VisibleIn(boxcar, branch.path).has_value();
+  };
+  return !VisibleIn(boxcar, begun.path).has_value() && std::ranges::none_of(begun.branches, keeps);
+}
+
 }  // namespace
 
 absl::Status LogStep::Take(FillSite& site, const FillSite::Ended& ended) {
@@ -180,6 +194,9 @@ absl::StatusOr<FillSite::Task> CopyLog::Store(FillSite& site, const AskLog& aske
     if (!boxcar.ok()) return boxcar.status();
     const auto run = VisibleIn(*boxcar, asked.history.path);
     if (!run.has_value() || run->pg_prev > whole_to) break;
+    if (MayBeCutOff(site.timelines(), wanted(), *boxcar)) {
+      return absl::AbortedError("the volume was reopened meanwhile");
+    }
     whole_to = std::max(whole_to, run->last);
     following.push_back(bytes);
   }
