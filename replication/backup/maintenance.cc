@@ -110,7 +110,10 @@ absl::StatusOr<uint64_t> MaintenancePass::Refresh() {
   for (const LogName& object : needed_.log()) add(object, object.to);
   for (const SnapshotName& snapshot : needed_.snapshots()) add(snapshot, snapshot.time);
   const bool keys_are_due = schedule.IsDue(CommitTime());
-  if (due.empty() && !keys_are_due && saved_.ahead_until == was_ahead_until) return 0;
+  if (due.empty() && !keys_are_due && saved_.ahead_until == was_ahead_until &&
+      !schedule.IsRecordOld()) {
+    return 0;
+  }
   if (!due.empty()) SOMETIMES(backup_refreshes_objects);
 
   absl::Status status =

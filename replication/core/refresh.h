@@ -24,6 +24,7 @@ class RefreshSchedule {
   // `ahead_until`: the highest result of Ahead so far.
   RefreshSchedule(Duration keep, CommitTime done_at, CommitTime ahead_until, CommitTime now)
       : interval_us_(keep.micros() + keep.micros() / 2),
+        pass_us_(LongestPassInterval(keep).micros()),
         done_at_(done_at),
         ahead_until_(ahead_until),
         now_(now) {
@@ -31,10 +32,13 @@ class RefreshSchedule {
   }
 
   // `named` is the time in the object's name, or 0. At that time itself the object is new, and not
-  // due, unless a writer's clock was ahead.
+  // due, unless a writer's clock was ahead, or no pass ran that could have noticed that.
   bool IsDue(CommitTime named) const {
     const int64_t done = done_at_ == CommitTime() ? 0 : IntervalsBetween(named, done_at_);
-    const bool has_reached_name = done_at_ < named && named <= std::min(now_, ahead_until_);
+    const bool was_unseen =
+        done_at_ != CommitTime() && MicrosBetween(done_at_, named) > 2 * pass_us_;
+    const bool has_reached_name =
+        done_at_ < named && named <= now_ && (named <= ahead_until_ || was_unseen);
     return has_reached_name || IntervalsBetween(named, now_) != done;  // the clock may go back
   }
 
@@ -43,12 +47,19 @@ class RefreshSchedule {
     return named > now_ && IntervalsBetween(named, now_) == 0 ? named : CommitTime();
   }
 
+  // Then this pass must be recorded even if nothing is due, or IsDue would take it for a missed one.
+  bool IsRecordOld() const { return MicrosBetween(done_at_, now_) >= pass_us_; }
+
  private:
+  static int64_t MicrosBetween(CommitTime from, CommitTime to) {
+    return std::max<int64_t>(to.value(), 0) - std::max<int64_t>(from.value(), 0);
+  }
   int64_t IntervalsBetween(CommitTime from, CommitTime to) const {
-    return (std::max<int64_t>(to.value(), 0) - std::max<int64_t>(from.value(), 0)) / interval_us_;
+    return MicrosBetween(from, to) / interval_us_;
   }
 
   int64_t interval_us_;
+  int64_t pass_us_;
   CommitTime done_at_;
   CommitTime ahead_until_;
   CommitTime now_;

@@ -237,6 +237,12 @@ TEST(ArchiveRefresh, EachObjectIsDueOnceInOneAndAHalfWindows) {
   EXPECT_FALSE(RefreshSchedule(keep, CommitTime(1900), {}, CommitTime(2025)).IsDue(named));
 }
 
+TEST(ArchiveRefresh, WhatWasStoredWhileNoPassRanMayBeOlderThanItsName) {
+  const RefreshSchedule late(Duration::Micros(1000), CommitTime(1500), {}, CommitTime(2025));
+  EXPECT_TRUE(late.IsDue(CommitTime(2000)));
+  EXPECT_FALSE(late.IsDue(CommitTime(1750)));
+}
+
 TEST(ArchiveRefresh, ARestartRepeatsNoneUnlessTheWindowHasChanged) {
   MadeSeries s;
   s.Log(103);
