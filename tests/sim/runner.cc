@@ -178,8 +178,11 @@ class Worker {
   }
 
   void KillIfLate() {
-    if (running() && patience_.IsOver(std::chrono::steady_clock::now(), ProcessorTimeOf(pid_)))
-      kill(pid_, SIGKILL);
+    if (!running() || !patience_.IsOver(std::chrono::steady_clock::now(), ProcessorTimeOf(pid_))) {
+      return;
+    }
+    said_ = absl::StrCat("it did not end within ", kRunTimeoutSeconds, " s");
+    kill(pid_, SIGKILL);
   }
   void Stop() {
     if (!running()) return;

@@ -21,7 +21,8 @@ inline constexpr int kExitDiffers = 16;     // the same seed twice, two traces
 inline constexpr int kExitMarkMissed = 17;  // a campaign never reached a mark
 inline constexpr int kExitBugMissed = 18;   // a planted bug was not caught
 
-inline constexpr int kRunTimeoutSeconds = 120;
+// Spreading over 30 nodes, with two backtracks a second, can need more than two minutes.
+inline constexpr int kRunTimeoutSeconds = 480;
 
 struct RunResult {
   uint64_t seed = 0;

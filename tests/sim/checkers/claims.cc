@@ -65,16 +65,17 @@ void ClaimsChecker::OnInventory(NodeIndex node, const quorum::InventoryTaken& ta
     if (end < disks_->retained_from()) return;
     parent = quorum::PgPath::Of(*branch);
   }
+  const std::string path = parent.path.Describe();
   const Lsn kept = disks_->SclOf(node, from.pg, parent.path, Lsn::None());
   Expect(scl <= kept, "n", node + 1, " tells epoch ", from.epoch.number, " SCL ", scl.value(),
          " of PG ", from.pg.value(), "; what it was told to keep is whole up to ", kept.value(),
-         " on ", parent.path.Describe());
+         " on ", path);
   for (const auto& [epoch, told] : told_[{node, from.pg}]) {
     const Lsn visible = std::min(end, parent.path.Clamp(parent.path.timeline(), epoch, told));
     const Lsn tail = disks_->TailOf(from.pg, parent.path, visible);
     Expect(scl >= tail, "n", node + 1, " tells epoch ", from.epoch.number, " SCL ", scl.value(),
-           " of PG ", from.pg.value(), " on ", parent.path.Describe(), ", and has told epoch ",
-           epoch.number, " that it is whole up to ", told.value());
+           " of PG ", from.pg.value(), " on ", path, ", and has told epoch ", epoch.number,
+           " that it is whole up to ", told.value());
   }
 }
 
