@@ -231,6 +231,11 @@ absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::Ra
   return next;
 }
 
+absl::Status MovedAway(const NodeId& node) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(node.value(), " has just moved to another cluster"));
+}
+
 }  // namespace
 
 void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
@@ -238,7 +243,7 @@ void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
   absl::Status status = order.admit ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
   if (status.ok() && latest_identity_.cluster != order.cluster) {
     // The refusal waits until the new cluster id is durable, so that the next report shows it.
-    status = absl::FailedPreconditionError("it has just moved to another cluster");
+    status = MovedAway(options_.node);
     return PersistIdentity({asked.call, {}, /*forms=*/false, std::move(status)}, out);
   }
   auto next = WithFloor(latest_identity_, order, options_);
@@ -264,6 +269,9 @@ void NodeCore::On(const ReformAsked& asked, Instant, Effects& out) {
     out.push_back(OrderDone{asked.call, std::move(status)});
     return;
   }
+  if (latest_identity_.cluster != order.from && latest_identity_.cluster != order.to) {
+    return PersistIdentity({asked.call, {}, /*forms=*/false, MovedAway(options_.node)}, out);
+  }
   const quorum::RosterNode self{options_.node, options_.az, options_.incarnation};
   latest_identity_ = NodeIdentity{
       order.to, order.roster, std::ranges::count(order.roster, self) > 0, latest_identity_.healing};
@@ -282,7 +290,11 @@ void NodeCore::Finish(IdentityWait& wait, bool persisted, Effects& out) {
     identity_ = std::move(wait.identity);
   } else {
     wait.then = absl::ResourceExhaustedError("disk full");
-    if (latest_identity_.cluster != identity_.cluster) latest_identity_ = identity_;
+    // A later write may still store the new cluster id.
+    const bool is_last = std::ranges::none_of(pending_, [](const auto& write) {
+      return std::holds_alternative<IdentityWait>(write.wait);
+    });
+    if (is_last && latest_identity_.cluster != identity_.cluster) latest_identity_ = identity_;
   }
   if (wait.forms) {
     forming_.reset();

@@ -93,6 +93,19 @@ TEST(Register, ARefusalTellsAFloorThatAFullDiskHasNotStored) {
   EXPECT_EQ(std::get<RegisterDone>(sent.at(0)).state.promised, quorum::BallotFloor(1));
 }
 
+TEST(Reform, IsNotUndoneByAFailedWriteOrALateOrder) {
+  NodeUnderTest node;
+  node.Form();
+  const ClusterId next(node.cluster.value() + 1);
+  const auto first = node.Step(ReformAsked{CallId(1), {node.cluster, next, {}}});
+  auto late = node.Step(ReformAsked{CallId(2), {node.cluster, ClusterId(next.value() + 1), {}}});
+  node.Do(NotPersisted{std::get<Persist>(first.at(0)).ticket});
+  EXPECT_FALSE(std::get<OrderDone>(node.CarryOut(std::move(late)).at(0)).status.ok());
+  node.Do(FloorAsked{CallId(3), {next, 1, {}, /*admit=*/true}});
+  const auto repeated = node.Step(ReformAsked{CallId(4), {node.cluster, next, {}}});
+  EXPECT_TRUE(std::holds_alternative<OrderDone>(repeated.at(0))) << "it has left the new cluster";
+}
+
 // More segments than a round has questions, all of them behind, and peers that answer none.
 TEST(Gossip, ComesToEverySegmentInTurn) {
   constexpr uint32_t kSegments = 3 * kGossipAsksPerRound;
