@@ -212,8 +212,8 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const Refused& refused) {
     if (std::exchange(m.created, false)) return;  // and lost it again: not at once
     if (std::exchange(m.unknown, true)) return;
     SOMETIMES(opening_meets_segment_that_was_never_created);
-    // From here on it is created, at once. Before the inventories nothing is: a segment that was
-    // made a moment ago would tell a read quorum nothing.
+    // From here on it is created, at once. Before the inventories it is only created if no read
+    // quorum is left without it: a new segment has no records to offer.
     if (next_.has_value() && next_->is_recovered()) m.waiting = false;
   }
   // Every other refusal leaves `waiting` set: the member is asked again after retry_after.

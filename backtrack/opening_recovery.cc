@@ -5,6 +5,7 @@
 #include "backtrack/opening_evidence.h"
 #include "backtrack/opening_run.h"
 #include "quorum/base/check.h"
+#include "quorum/sets/placed_pg_id.h"
 
 namespace hexad::backtrack {
 
@@ -54,6 +55,19 @@ PgRefills::Held HeldBy(const AskedSegments<OpeningPg>& pgs, const OpeningPg& pg,
   for (const OpeningMember& member : pg.members) held.scl.push_back(member.scl);
   held.tail = next.recovered().pgs[pgs.IndexOf(pg)].tail;
   return held;
+}
+
+// Whether a read quorum needs members that were away when the volume grew by this PG. Repeating the
+// writer's request is as safe as its late arrival: they have acknowledged nothing.
+bool MustRepeatGrowth(const AskedSegments<OpeningPg>& pgs, const OpeningPg& pg,
+                      TimelineId timeline) {
+  const auto index = static_cast<uint32_t>(pgs.IndexOf(pg));
+  const quorum::Membership& members = pg.membership;
+  return index > 0 && members.epoch == MembershipEpoch(1) &&
+         quorum::IsOwnPg(members.pg, timeline, index) &&
+         !pgs.Those(pg, [](const OpeningMember& m) { return m.promised.has_value(); }).empty() &&
+         !members.Quorums().CanRead(
+             pgs.Those(pg, [](const OpeningMember& m) { return !m.unknown; }));
 }
 
 }  // namespace
@@ -239,10 +253,13 @@ std::optional<quorum::SegmentRequest> OpeningRun::NextFor(const Pg& pg,
   if (phase_ == Phase::kPolling || phase_ == Phase::kPollingAgain) {
     return quorum::Poll{to, poll_round_, options_.mode != OpenMode::kSnapshot};
   }
-  if (member.unknown && !member.created && next_.has_value() && next_->is_recovered()) {
+  if (member.unknown && !member.created) {
     const quorum::CreateSegment create{to, pg.membership, manifest_.page_size,
                                        manifest_.FirstPageOf(index), manifest_.pages_per_pg};
-    return quorum::CreationOf(create, next_->parent(index), index);
+    if (next_.has_value() && next_->is_recovered()) {
+      return quorum::CreationOf(create, next_->parent(index), index);
+    }
+    if (MustRepeatGrowth(pgs_, pg, manifest_.timeline)) return create;
   }
   if (!member.promised.has_value() && phase_ != Phase::kBeginning) return quorum::Seal{to};
   if (phase_ == Phase::kLocating && member.inventory.has_value()) {
