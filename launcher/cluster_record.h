@@ -45,6 +45,7 @@ struct HostRecord {
   std::string name;  // a DNS name or an IP address; IPv6 without brackets
   std::string az;
   int number = 0;  // from 1; names its compute, and passes to the host that replaces it
+  std::string renamed_from = {};
 
   std::string Address(int port) const;
   ComputeRecord Compute() const;
@@ -62,9 +63,10 @@ struct HostedServer {
 struct Deployment {
   std::vector<HostRecord> hosts;
   std::vector<HostedServer> servers;
-  bool insecure = false;  // no certificates between Hexad's processes
-  uint64_t id = 0;        // in every bundle, so that a host recognizes another cluster's
-  int serial = 0;         // of the newest bundles
+  std::vector<std::string> server_names = {};  // in the servers' certificate, besides the hosts
+  bool insecure = false;                       // no certificates between Hexad's processes
+  uint64_t id = 0;  // in every bundle, so that a host recognizes another cluster's
+  int serial = 0;   // of the newest bundles
   std::vector<uint64_t> lineage =
       {};  // a random id for each of the latest serials, the newest last
 };

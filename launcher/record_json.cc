@@ -66,6 +66,7 @@ void HostRecordFields(JsonValue json, HostRecord& host) {
   json.Field("name", host.name);
   json.Field("az", host.az);
   json.Field("number", host.number);
+  json.OmittedIf(host.renamed_from.empty(), "renamed_from", host.renamed_from);
 }
 
 void HostedServerFields(JsonValue json, HostedServer& server) {
@@ -83,6 +84,7 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.Field("hosts", deployment.hosts, ListOf(HostRecordFields));
   json.Require(!deployment.hosts.empty(), "no hosts");
   json.Field("servers", deployment.servers, ListOf(HostedServerFields));
+  json.OmittedIf(deployment.server_names.empty(), "server_names", deployment.server_names);
 }
 
 void ClusterRecordFields(JsonValue json, ClusterRecord& record) {

@@ -92,6 +92,9 @@ void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
     session.Say(
         absl::StrCat("  ", server.engine, " on volume ", server.volume, ", port ", server.port));
   }
+  if (const auto& names = record.deployment.server_names; !names.empty()) {
+    session.Say("  clients may also use " + absl::StrJoin(names, ", "));
+  }
 }
 
 void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
@@ -164,6 +167,14 @@ void AddInit(CLI::App& app, Session& session) {
   verb->add_option("--hosts", request.hosts,
                    "All hosts, comma-separated: three as one zone each, or ZONE=HOST (default: as "
                    "before, which only renews the certificates)")
+      ->type_name("LIST");
+  verb->add_option("--rename", request.rename,
+                   "Give hosts new names or addresses; they keep their data")
+      ->type_name("OLD=NEW,...")
+      ->excludes("--hosts");
+  verb->add_option(
+          "--server-names", request.server_names,
+          "More names or addresses for the servers' certificate, or none (default: as before)")
       ->type_name("LIST");
   verb->add_option("--serve", request.serve,
                    "Add a server that any host can run: postgres, mariadb or redis")

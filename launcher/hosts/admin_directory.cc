@@ -155,17 +155,21 @@ TarFiles EnvironmentFiles(const ClusterRecord& record, const HostRecord& host) {
   return files;
 }
 
+std::vector<std::string> NamesOfServers(const Deployment& deployment) {
+  std::vector<std::string> names = deployment.server_names;
+  for (const HostRecord& host : deployment.hosts) names.push_back(host.name);
+  return names;
+}
+
 absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRecord& host,
                                        const Authority& authority, const std::string& password) {
   const Deployment& deployment = record.deployment;
   TarFiles files = EnvironmentFiles(record, host);
   files["topology.toml"] = topology::FormatTopology(record.Topology());
-  std::vector<std::string> names;
   for (const HostRecord& other : deployment.hosts) {
-    names.push_back(other.name);
     absl::StrAppend(&files["computes"], other.Compute().id, " ", other.Compute().address, "\n");
   }
-  const auto server = authority.IssueForServers(names, std::time(nullptr));
+  const auto server = authority.IssueForServers(NamesOfServers(deployment), std::time(nullptr));
   if (!server.ok()) return server.status();
   AddCertificate("server", *server, files);
   files["server/password"] = password + "\n";
@@ -175,8 +179,9 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
     if (!issued.ok()) return issued.status();
     AddCertificate(proto::tls::NameOf(role), *issued, files);
   }
-  return EncodeBundle({deployment.id, deployment.serial, host.name, {}, deployment.lineage},
-                      std::move(files));
+  return EncodeBundle(
+      {deployment.id, deployment.serial, host.name, {}, deployment.lineage, host.renamed_from},
+      std::move(files));
 }
 
 // libpq's password file. It names each host, so that the password goes to no other.
@@ -185,8 +190,8 @@ std::string Pgpass(const Deployment& deployment, const std::string& password) {
     return absl::StrReplaceAll(field, {{"\\", "\\\\"}, {":", "\\:"}});
   };
   std::string lines;
-  for (const HostRecord& host : deployment.hosts) {
-    absl::StrAppend(&lines, escaped(host.name), ":*:*:postgres:", escaped(password), "\n");
+  for (const std::string& name : NamesOfServers(deployment)) {
+    absl::StrAppend(&lines, escaped(name), ":*:*:postgres:", escaped(password), "\n");
   }
   return lines;
 }
@@ -233,6 +238,7 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   absl::Status done = dir.Save(plan.record);
   if (done.ok()) done = dir.EnsureTopologyFile();
   if (done.ok()) done = WriteBundles(dir, *authority, *password);
+  for (const std::string& name : plan.old_names) done.Update(DeleteBundle(dir, name));
   if (!done.ok() || plan.replaced.empty()) return done;
   return DeleteBundle(dir, plan.replaced);
 }

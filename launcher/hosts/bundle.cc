@@ -61,6 +61,7 @@ absl::StatusOr<Manifest> ManifestFromJson(const nlohmann::json& from) {
   for (const nlohmann::json& id : from.value("lineage", nlohmann::json::array())) {
     manifest.lineage.push_back(HexValue(id));
   }
+  manifest.renamed_from = from.value("renamed_from", "");
   return manifest;
 }
 
@@ -98,6 +99,7 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
                         {"files", nlohmann::json::object()}};
   for (const auto& [path, contents] : files) out["files"][path] = HexText(Checksum(contents));
   for (const uint64_t id : manifest.lineage) out["lineage"].push_back(HexText(id));
+  if (!manifest.renamed_from.empty()) out["renamed_from"] = manifest.renamed_from;
   files[kManifestFile] = out.dump(2) + "\n";
   return WriteTar(files);
 }

@@ -24,6 +24,7 @@ struct Manifest {
   std::string host;
   std::map<std::string, uint64_t> checksums = {};  // by path
   std::vector<uint64_t> lineage = {};  // Deployment::lineage; empty from release 0.2.0 and before
+  std::string renamed_from = {};
 
   // False if two copies of the directory made them. REQUIRES: `earlier` has no higher serial.
   bool MayDescendFrom(const Manifest& earlier) const;

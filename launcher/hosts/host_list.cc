@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -16,6 +17,7 @@
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/plan_cluster.h"
+#include "process/status_macros.h"
 #include "process/value_syntax.h"
 
 namespace hexad::launcher {
@@ -47,9 +49,9 @@ bool IsDnsLabel(const std::string& label) {
          label.back() != '-' && std::ranges::all_of(label, allowed);
 }
 
-absl::StatusOr<std::string> ParseHostName(const std::string& text) {
-  const auto invalid = [&text](const std::string& why) {
-    return control::WrongUsage({ShownInput(text) + " is not a valid host", why, kHostsExample});
+absl::StatusOr<std::string> ParseHostName(const std::string& text, const char* example) {
+  const auto invalid = [&](const std::string& why) {
+    return control::WrongUsage({ShownInput(text) + " is not a valid host", why, example});
   };
   const bool bracketed = text.size() > 2 && text.front() == '[' && text.back() == ']';
   auto address = CanonicalAddress(AF_INET6, bracketed ? text.substr(1, text.size() - 2) : text);
@@ -65,6 +67,8 @@ absl::StatusOr<std::string> ParseHostName(const std::string& text) {
   if (labels.back().find_first_not_of("0123456789") == std::string::npos) {
     return invalid("it ends in a number, but is not an IPv4 address");
   }
+  if (absl::EndsWithIgnoreCase(text, ".hexad"))
+    return invalid("names that end in .hexad are reserved");
   const std::set<std::string> schemes = {"dns", "ipv4", "ipv6", "unix", "unix-abstract", "xds"};
   if (schemes.contains(text)) return invalid("gRPC reads it as a URI scheme; add the domain");
   return text;
@@ -79,7 +83,7 @@ absl::StatusOr<HostRecord> ParseHostEntry(const std::string& entry) {
     return control::WrongUsage({ShownInput(zone) + " is not a valid zone",
                                 "a zone is 1 to 32 characters of a-z, 0-9 and -", kHostsExample});
   }
-  const auto name = ParseHostName(has_zone ? entry.substr(equals + 1) : entry);
+  const auto name = ParseHostName(has_zone ? entry.substr(equals + 1) : entry, kHostsExample);
   if (!name.ok()) return name.status();
   return HostRecord{*name, zone};
 }
@@ -115,6 +119,34 @@ absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
                                 "use its name or public address"});
   }
   return hosts;
+}
+
+absl::StatusOr<std::vector<std::string>> ParseServerNames(const std::string& text) {
+  std::vector<std::string> names;
+  if (text != "none") names = process::SplitList(text);
+  if (names.size() > kMaxHosts) {
+    return control::WrongUsage(
+        {"--server-names lists too many names", absl::StrCat("the limit is ", kMaxHosts), ""});
+  }
+  for (std::string& name : names) {
+    ASSIGN_OR_RETURN(name, ParseHostName(name, "--server-names db.example.com,10.0.0.9"));
+  }
+  return names;
+}
+
+absl::StatusOr<std::map<std::string, std::string>> ParseRenames(const std::string& text) {
+  constexpr char kExample[] = "--rename 10.0.0.1=10.1.0.1,10.0.0.2=10.1.0.2";
+  std::map<std::string, std::string> renames;
+  for (const std::string& entry : process::SplitList(text)) {
+    const size_t equals = entry.find('=');
+    if (equals == std::string::npos)
+      return control::WrongUsage({ShownInput(entry) + " is not OLD=NEW", "", kExample});
+    ASSIGN_OR_RETURN(const std::string from, ParseHostName(entry.substr(0, equals), kExample));
+    ASSIGN_OR_RETURN(const std::string to, ParseHostName(entry.substr(equals + 1), kExample));
+    if (!renames.emplace(absl::AsciiStrToLower(from), to).second)
+      return control::WrongUsage({"--rename lists " + from + " twice", "", kExample});
+  }
+  return renames;
 }
 
 std::string FormatHostList(const std::vector<HostRecord>& hosts) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,12 @@ absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text);
 
 // The inverse, with every zone spelled out.
 std::string FormatHostList(const std::vector<HostRecord>& hosts);
+
+// "db.example.com,10.0.0.9", or "none".
+absl::StatusOr<std::vector<std::string>> ParseServerNames(const std::string& text);
+
+// "OLD=NEW,...", by the old name.
+absl::StatusOr<std::map<std::string, std::string>> ParseRenames(const std::string& text);
 
 // ENGINE[:VOLUME[:PORT]]. `port` is 0 if none is given.
 absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text);

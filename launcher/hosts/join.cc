@@ -113,7 +113,9 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
                              "this host's processes would lose contact with their current cluster",
                              "use the bundle from that cluster's directory" + force});
   }
-  if (installed->host != next.host) {
+  const bool is_renamed =
+      installed->host == next.renamed_from && NodeUnitsOf(*installed) == NodeUnitsOf(next);
+  if (installed->host != next.host && !is_renamed) {
     return control::Refused({absl::StrCat(bundle, " is for another host, ", next.host),
                              "this host joined as " + installed->host,
                              "use its own bundle" + force});

@@ -12,6 +12,7 @@
 #include "control/base/explain.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/plan_cluster.h"
+#include "process/status_macros.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -80,15 +81,30 @@ const HostRecord* FindHost(const std::vector<HostRecord>& hosts, const std::stri
   return found == hosts.end() ? nullptr : &*found;
 }
 
-void MoveHost(const HostRecord& from, const std::string& to, HostsPlan& plan) {
-  const HostRecord moved{to, from.az, from.number};
+void MoveHost(const HostRecord& from, const HostRecord& moved, HostsPlan& plan) {
   for (NodeRecord& node : plan.record.nodes) {
     const auto address = topology::ParseAddress(node.address);
     if (address && address->BareHost() == from.name) node.address = moved.Address(address->port);
   }
   *std::ranges::find(plan.record.deployment.hosts, from.number, &HostRecord::number) = moved;
-  plan.replaced = from.name;
-  plan.replacement = to;
+}
+
+// A name that another host has is refused, even if that one is renamed too: bundles are named by host.
+absl::Status RenameHosts(const std::string& list, HostsPlan& plan) {
+  ASSIGN_OR_RETURN(const auto renames, ParseRenames(list));
+  const std::vector<HostRecord> before = plan.record.deployment.hosts;
+  for (const auto& [from, to] : renames) {
+    const HostRecord* host = FindHost(before, from);
+    if (host == nullptr || FindHost(before, to) != nullptr ||
+        FindHost(plan.record.deployment.hosts, to) != nullptr) {
+      return control::WrongUsage({absl::StrCat("cannot rename ", from, " to ", to),
+                                  host == nullptr ? "there is no such host" : "that name is taken",
+                                  "the current list is " + FormatHostList(before)});
+    }
+    MoveHost(*host, {to, host->az, host->number, host->name}, plan);
+    plan.old_names.push_back(host->name);
+  }
+  return ParseHostList(FormatHostList(plan.record.deployment.hosts)).status();
 }
 
 // Takes the replacement out of `coming`.
@@ -107,7 +123,9 @@ absl::Status ReplaceHost(const HostRecord& leaving, std::vector<HostRecord>& com
                                           control::Command({"node", "drain", node}), " && ",
                                           control::Command({"node", "remove", node}))});
   }
-  MoveHost(leaving, replacement->name, plan);
+  MoveHost(leaving, {replacement->name, leaving.az, leaving.number}, plan);
+  plan.replaced = leaving.name;
+  plan.replacement = replacement->name;
   coming.erase(replacement);
   return absl::OkStatus();
 }
@@ -285,6 +303,10 @@ absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRec
   if (!plan.ok()) return plan.status();
   ClusterRecord& record = plan->record;
   if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
+  if (request.rename) RETURN_IF_ERROR(RenameHosts(*request.rename, *plan));
+  if (request.server_names) {
+    ASSIGN_OR_RETURN(record.deployment.server_names, ParseServerNames(*request.server_names));
+  }
   record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
   record.fill_rate = request.fill_rate.value_or(record.fill_rate);
   record.three_copies = request.three_copies.value_or(record.three_copies);

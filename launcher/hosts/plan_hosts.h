@@ -29,6 +29,8 @@ struct InitRequest {
   std::optional<int64_t> repair_after_ms = {};
   std::optional<uint32_t> fill_rate = {};
   std::optional<bool> three_copies = {};
+  std::optional<std::string> server_names = {};
+  std::optional<std::string> rename = {};  // hosts that keep their disks
 };
 
 struct HostsPlan {
@@ -36,6 +38,7 @@ struct HostsPlan {
   std::vector<std::string> added = {};  // hosts that an existing cluster gains
   std::string replaced = {};            // the host that leaves, if any
   std::string replacement = {};
+  std::vector<std::string> old_names = {};  // of renamed hosts
   bool new_authority = false;  // these two: InitDirectory replaced it in an existing cluster
   bool new_password = false;
 };

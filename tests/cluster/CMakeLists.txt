@@ -106,7 +106,7 @@ endforeach()
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
 set_tests_properties(cluster.servers.zone_away_test PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
 
-foreach(case lifecycle swap recover three_copies)
+foreach(case lifecycle rename swap recover three_copies)
   hexad_python_test(cluster.deploy.${case} deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
   set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})
   hexad_runs_in_pairs(left cluster.deploy.${case})

@@ -111,6 +111,23 @@ class DeployTest(LoopbackTest):
         self.hexad("page", "main", "0", "--write", "two of three")
         self.assertIn("two of three", self.hexad("page", "main", "0"))
 
+    def test_rename(self):
+        """All hosts get new addresses at once, and keep their data."""
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3}")
+        self.join(H1, H2, H3)
+        self.hexad("up")
+        self.hexad("page", "main", "0", "--write", "hello")
+        moves = {host: host + "0" for host in (H1, H2, H3)}
+        for old, new in moves.items():
+            self.power_off(old)
+            (self.scratch / old).rename(self.scratch / new)
+            (self.scratch / new / "etc/default/hexad").unlink()  # it has the old LISTEN_HOST
+        self.hexad("init", "--rename", ",".join(map("=".join, moves.items())))
+        self.join(*moves.values())
+        self.hexad("status", "--wait")
+        self.assertIn("hello", self.hexad("page", "main", "0", "--at", "now"))
+        self.await_findings(lambda text: not text)
+
     def test_swap(self):
         """A host is added, and another drained and removed. Before that, the directory is lost and made anew."""
         self.hexad("init", "--hosts", f"{H1},{H2},{H3}")

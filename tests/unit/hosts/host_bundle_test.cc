@@ -238,6 +238,40 @@ TEST(BundleLineage, AnOlderReleaseMayHaveMadeEitherBundle) {
   EXPECT_FALSE((Manifest{.serial = 3, .host = "h1", .lineage = {20, 30}}).MayDescendFrom(old));
 }
 
+TEST_F(InitAndJoin, AllHostsAreRenamedAtOnceAndKeepTheirNodes) {
+  ASSERT_TRUE(Join("prod/h2.tar").ok());
+  for (const char* wrong :
+       {"h1", "h9=x", "h1=h2", "h1=x,h2=x", "h1=x,H1=y", "h1=a/b", "h1=127.0.0.1"}) {
+    EXPECT_EQ(control::ExitCodeOf(InitDirectory(Path("prod"), {.rename = wrong}, false).status()),
+              control::ExitCode::kUsage)
+        << wrong;
+  }
+  Init({.rename = "h1=10.0.0.1,h2=10.0.0.2,fd00::3=10.0.0.3"});
+  EXPECT_FALSE(fs::exists(Path("prod/h2.tar")));
+  EXPECT_FALSE(Join("prod/10.0.0.1.tar").ok());
+  EXPECT_THAT(Join("prod/10.0.0.2.tar").value().disabled, IsEmpty());
+  EXPECT_THAT(Text("etc/hexad/topology.toml"), HasSubstr("10.0.0.3:7402"));
+  Init({.hosts = "10.0.0.1,h4,10.0.0.3"});
+  EXPECT_FALSE(Join("prod/h4.tar").ok()) << "a replaced host took its replacement's bundle";
+}
+
+TEST_F(InitAndJoin, ExtraServerNamesOutlastARenewal) {
+  const auto is_valid_for = [this](const char* name) {
+    return Join("prod/h1.tar").ok() &&
+           RunProgram({"openssl", "verify", "-CAfile", Path("prod/ca.crt"), "-verify_hostname",
+                       name, Path("etc/hexad/server/tls.crt")})
+               .ok;
+  };
+  Init({.server_names = "db.test, 10.0.0.9"});
+  EXPECT_FALSE(InitDirectory(Path("prod"), {.server_names = "node.hexad"}, false).ok());
+  Init({});
+  EXPECT_TRUE(is_valid_for("db.test"));
+  EXPECT_THAT(Text("prod/pgpass"), HasSubstr("10.0.0.9:*"));
+  Init({.server_names = "none"});
+  EXPECT_FALSE(is_valid_for("db.test"));
+  EXPECT_TRUE(is_valid_for("h2"));
+}
+
 TEST_F(InitAndJoin, DryRunsWriteNothing) {
   ASSERT_TRUE(InitDirectory(Path("new"), {.hosts = "h1,h2,h3"}, /*dry_run=*/true).ok());
   EXPECT_FALSE(fs::exists(Path("new")));
