@@ -17,7 +17,7 @@
 #include "control/jobs/job_codec.h"
 #include "control/time_travel.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/restored_server.h"
+#include "launcher/servers/site_commands.h"
 
 namespace hexad::cli {
 namespace {

@@ -46,7 +46,7 @@ absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, WorkloadKin
   launcher::ServerRequest request{.engine = NameOf(kind), .volume = database.volume()};
   request.options.set = server_options;
   if (with_replica) request.endpoint.replicas = 1;
-  ASSIGN_OR_RETURN(const launcher::SavedServer server, launcher::Serve(launcher, request));
+  ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   database.ports = {server.spec.port};
   if (with_replica) database.replica_port = server.spec.endpoint.reader_port;
   if (kind == WorkloadKind::kMariadb) RETURN_IF_ERROR(CreateMariadbDatabase(server.spec.port));

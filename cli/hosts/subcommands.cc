@@ -159,7 +159,9 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
   if (target == launcher::kRunner || target == launcher::kRunnerAlias) {
     return absl::StrCat("on each host: ", command, " hexad-runner");
   }
-  const std::string volume = launcher::CheckVolumeName(target).ok() ? target : "VOLUME";
+  std::string volume = target.substr(0, target.find('.'));  // a replica is VOLUME.N
+  if (!launcher::CheckVolumeName(volume).ok()) volume = "VOLUME";
+  if (volume == target && std::string_view(command).ends_with("restart")) return std::nullopt;
   return absl::StrCat("for a server, on its host: ", command, " hexad-server@", volume);
 }
 

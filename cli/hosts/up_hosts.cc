@@ -16,7 +16,7 @@
 namespace hexad::cli {
 namespace {
 
-using ServersOnHosts = std::vector<launcher::ServerOnHosts>;
+using ServersOnHosts = std::vector<launcher::RunningServer>;
 
 absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   if (request.replicas) {
@@ -76,11 +76,11 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
     session.Say("Wait for the rebuild:  " + control::Command({"status", "--wait"}));
   }
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
-  for (const launcher::ServerOnHosts& server : *servers) {
+  for (const launcher::RunningServer& server : *servers) {
     session.Say(server.summary);
     session.Say("Connect:  " + server.connect);
     list.push_back({{"volume", server.volume},
-                    {"engine", server.engine},
+                    {"engine", server.spec.engine},
                     {"address", server.address},
                     {"connect", server.connect}});
   }

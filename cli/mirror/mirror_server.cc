@@ -13,16 +13,14 @@
 #include "control/servers/server_wait.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/machine/ports.h"
-#include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
-#include "launcher/servers/server_specs.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::ServerSpec;
 using launcher::SecretStore;
 
 // If the primary's secrets are out of reach, the references stay. The server then refuses to start
@@ -37,46 +35,17 @@ absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher
   const SecretStore source =
       primary.jobs.is_local() ? SecretStore(primary.jobs.dir()->secrets_folder(), volume) : own;
   const auto revealed = source.Reveal(**engine, theirs.spec.options);
-  if (revealed.ok() && launcher.record().on_hosts() && *revealed == theirs.spec.options) {
-    return theirs.spec.options;
-  }
-  if (revealed.ok() && !launcher.record().on_hosts()) return own.Conceal(**engine, *revealed);
-  if (launcher.record().on_hosts()) {
+  if (revealed.ok() && *revealed == theirs.spec.options) return theirs.spec.options;
+  if (!launcher::CommandsOf(launcher).stores_secrets) {
     std::cerr << "warning: server options that may hold a password are not copied to hosts; set "
                  "them in the server's own configuration (docs/guides/databases.md, Settings)\n";
-    std::vector<std::string> options = theirs.spec.options;
-    std::erase_if(options, [](const std::string& word) { return word.starts_with("@secret:"); });
-    return options;
+    return theirs.spec.options;
   }
+  if (revealed.ok()) return *revealed;
   std::cerr << "warning: the server cannot start here until you copy the directory secrets/"
             << volume << " of " << primary.label() << " into " << launcher.dir().secrets_folder()
             << ": it holds the options that may contain a password\n";
   return theirs.spec.options;
-}
-
-absl::Status SaveStoppedServer(launcher::Launcher& launcher, const std::string& volume,
-                               const ServerSpec& wanted) {
-  const auto with_settings = [&wanted](ServerSpec spec) {
-    spec.engine = wanted.engine;
-    spec.options = wanted.options;
-    spec.stopped = true;
-    return spec;
-  };
-  if (launcher.record().on_hosts()) {
-    control::ServerRegister target(launcher.cluster(), volume);
-    auto old = target.Read();
-    if (absl::IsNotFound(old.status()) || absl::IsDataLoss(old.status())) old = ServerSpec();
-    if (!old.ok() || with_settings(*old) == *old) return old.status();
-    return target.Advance(with_settings(*old)).status();
-  }
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  auto server = launcher::SyncServer(launcher, volume);
-  if (absl::IsNotFound(server.status())) server = launcher::SavedServer{.volume = volume};
-  if (!server.ok() || with_settings(server->spec) == server->spec) return server.status();
-  server->spec = with_settings(server->spec);
-  server->error = {};
-  return launcher::CommitServer(launcher, *server);
 }
 
 absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher& launcher,
@@ -88,22 +57,16 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
   const auto engine = launcher::EngineOf({.volume = volume, .spec = *spec});
   if (!engine.ok()) return engine.status();
   launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .port = arguments.port};
-  if (launcher.record().on_hosts()) {
-    const auto server = launcher::ServeOnHosts(launcher, request);
-    if (!server.ok()) return server.status();
-    return StartedServer{spec->engine, (*engine)->title, server->address, server->connect};
-  }
-  const bool is_down = launcher.StateOf(volume) == launcher::ProcessState::kDown;
+  const bool is_down = launcher::HasServer(launcher.dir(), volume) &&  // on this machine
+                       launcher.StateOf(volume) == launcher::ProcessState::kDown;
   const bool has_endpoint = !spec->stopped && spec->endpoint.exists();  // which holds the port
   if (!request.port && is_down && !has_endpoint && spec->port != 0 &&
       !launcher::PortIsFree(spec->port)) {
     launcher.options().say(absl::StrCat("port ", spec->port, " is in use; choosing another one"));
     request.port = 0;
   }
-  const auto server = launcher::Serve(launcher, request);
-  if (!server.ok()) return server.status();
-  return StartedServer{spec->engine, (*engine)->title, server->address(),
-                       (*engine)->connect(server->spec.port)};
+  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  return StartedServer{spec->engine, (*engine)->title, server.address, server.connect};
 }
 
 }  // namespace
@@ -116,7 +79,10 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
   auto options = LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs});
   if (!options.ok()) return options.status();
   theirs->options = *std::move(options);
-  return SaveStoppedServer(launcher, volume, *theirs);
+  ASSIGN_OR_RETURN(const auto warnings,
+                   launcher::CommandsOf(launcher).save_stopped(launcher, {volume, *theirs}));
+  for (const std::string& warning : warnings) std::cerr << "warning: " << warning << "\n";
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launcher& launcher,

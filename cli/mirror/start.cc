@@ -13,9 +13,9 @@
 #include "cli/mirror/region.h"
 #include "cli/progress.h"
 #include "cli/report.h"
-#include "launcher/servers/hosts/commands.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 #include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
@@ -93,12 +93,9 @@ absl::Status RetireServer(launcher::Launcher& launcher, const std::string& volum
                           const std::optional<std::string>& clone) {
   const auto spec = launcher::FindServerSpec(launcher, volume);
   if (!spec.ok()) return absl::IsNotFound(spec.status()) ? absl::OkStatus() : spec.status();
-  const bool on_hosts = launcher.record().on_hosts();
-  const auto stop = on_hosts ? launcher::StopServerOnHosts : launcher::StopServer;
-  const auto inherit = on_hosts ? launcher::InheritServerOnHosts : launcher::InheritServer;
-  absl::Status status = clone ? inherit(launcher, volume, *clone) : absl::OkStatus();
-  if (status.ok() && !spec->stopped) status = stop(launcher, spec->engine, volume);
-  return status;
+  if (clone) RETURN_IF_ERROR(launcher::InheritServer(launcher, volume, *clone));
+  if (spec->stopped) return absl::OkStatus();
+  return launcher::CommandsOf(launcher).stop(launcher, spec->engine, volume);
 }
 
 // Until the mirror has the commits that the primary has now.

@@ -14,8 +14,7 @@
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/hosts/commands.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 
 namespace hexad::cli {
 namespace {
@@ -119,9 +118,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   if (options.dry_run) return RunDry(session, *view, options, *target);
-  const auto backtrack =
-      launcher->record().on_hosts() ? launcher::BacktrackOnHosts : launcher::BacktrackWithServer;
-  const auto went = backtrack(*launcher, options.volume, *target);
+  const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());

@@ -20,10 +20,10 @@
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/hosts/commands.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -144,9 +144,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
     std::cerr << "warning: the clone may lack unsynced writes: " << flush->skipped
               << ". To include them, run sync on a file of that mount and clone again\n";
   }
-  const auto inherit =
-      launcher->record().on_hosts() ? launcher::InheritServerOnHosts : launcher::InheritServer;
-  if (absl::Status kept = inherit(*launcher, options.volume, options.name); !kept.ok()) return kept;
+  RETURN_IF_ERROR(launcher::InheritServer(*launcher, options.volume, options.name));
   const auto copied = CopiedBytes(*launcher, options.name);
   if (!session.json) {
     Print(*launcher, options, *clone, copied);

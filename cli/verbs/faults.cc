@@ -17,8 +17,9 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/plan.h"
 #include "launcher/servers/replicas/local_replicas.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 #include "launcher/targets.h"
+#include "launcher/volumes.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -61,11 +62,23 @@ nlohmann::ordered_json PlanJson(const Plan& plan, bool dry_run) {
 
 // A server is stopped as it wants to be, and its volume's mount with it.
 absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
-                           const launcher::SavedServer& server) {
-  const auto started = launcher::Serve(
-      launcher, {.engine = server.spec.engine, .volume = server.volume, .restart = true});
-  if (!started.ok()) return started.status();
-  if (session.json) session.Print({{"action", "restart"}, {"volume", server.volume}});
+                           const std::string& volume, bool dry_run) {
+  const auto spec = launcher::FindServerSpec(launcher, volume);
+  if (absl::IsNotFound(spec.status())) {
+    return control::WrongUsage(
+        {"there is no process or server " + volume, "", control::Command({"status"})});
+  }
+  RETURN_IF_ERROR(spec.status());
+  if (dry_run) {
+    session.Say(absl::StrCat("would restart ", spec->engine, " on volume ", volume));
+  } else {
+    const launcher::ServerRequest request{
+        .engine = spec->engine, .volume = volume, .restart = true};
+    ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+    if (!server.summary.empty()) session.Say(server.summary);
+  }
+  if (session.json)
+    session.Print({{"action", "restart"}, {"volume", volume}, {"dry_run", dry_run}});
   return absl::OkStatus();
 }
 
@@ -122,11 +135,11 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
   if (const auto replica = launcher::FindReplica(launcher->dir(), options.target)) {
     return RunReplicaFault(session, *launcher, action, *replica, options.dry_run);
   }
-  if (action == Action::kRestart && !options.dry_run &&
-      launcher::HasServer(launcher->dir(), options.target)) {
-    const auto server = launcher::LoadServer(launcher->dir(), options.target);
-    return server.ok() ? RestartServer(session, *launcher, *server) : server.status();
-  }
+  // On hosts, the other targets of a restart have been refused.
+  const bool is_server = launcher->record().on_hosts() ||
+                         (!options.dry_run && launcher::HasServer(launcher->dir(), options.target));
+  if (action == Action::kRestart && is_server)
+    return RestartServer(session, *launcher, options.target, options.dry_run);
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   const auto plan = launcher::MakePlan(*launcher, action, options.target, CatchUpTimeout(options));

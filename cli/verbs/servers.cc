@@ -1,6 +1,5 @@
 // hexad postgres|mariadb|redis [VOLUME] [--port N] [--stop] [-- SERVER OPTIONS]: the database server
 // itself, unchanged, on the files of a volume (docs/guides/databases.md).
-#include "launcher/servers/servers.h"
 
 #include <functional>
 #include <iostream>
@@ -25,6 +24,7 @@
 #include "launcher/servers/local_site.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
+#include "launcher/servers/site_commands.h"
 #include "process/cache_flags.h"
 #include "process/status_macros.h"
 
@@ -46,22 +46,53 @@ struct ServerOptions {
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
                      const std::string& engine, const std::string& volume) {
-  const auto stop =
-      launcher.record().on_hosts() ? launcher::StopServerOnHosts : launcher::StopServer;
-  if (absl::Status stopped = stop(launcher, engine, volume); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(launcher::CommandsOf(launcher).stop(launcher, engine, volume));
   if (session.json) session.Print({{"volume", volume}, {"engine", engine}, {"stopped", true}});
   return absl::OkStatus();
 }
 
-void PrintServerOnHosts(const Session& session, const launcher::ServerOnHosts& server) {
-  if (session.json) {
-    session.Print({{"volume", server.volume},
-                   {"engine", server.engine},
-                   {"address", server.address},
-                   {"connect", server.connect}});
+void PrintLocalServer(const launcher::RunningServer& server) {
+  const std::string& volume = server.volume;
+  const control::EndpointSpec& endpoint = server.spec.endpoint;
+  if (endpoint.replicas > 0) {
+    std::cout << "writer   " << server.address << "\nreaders  127.0.0.1:" << endpoint.reader_port
+              << "   " << Count(endpoint.replicas, "replica") << "\n";
   }
-  session.Say(server.summary);
-  session.Say("Connect:  " + server.connect);
+  if (endpoint.pause_after_ms > 0)
+    std::cout << volume << " at " << server.address << " pauses when idle; a connection wakes it\n";
+  const char* access =
+      server.is_imported
+          ? "The imported database keeps its accounts and passwords."
+          : "It listens on this machine only, and needs no password unless you set one.";
+  std::cout << "Connect:  " << server.connect << "\n"
+            << (server.spec.options.empty()
+                    ? access
+                    : "It runs with your options, which are saved for later starts.")
+            << "  Backtrack:  " << control::Command({"backtrack", volume, "--to", "-30s"})
+            << "    Clone:  "
+            << control::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
+}
+
+void PrintRunningServer(const Session& session, const launcher::RunningServer& server) {
+  if (session.json) {
+    nlohmann::ordered_json json{{"volume", server.volume},
+                                {"engine", server.spec.engine},
+                                {"address", server.address},
+                                {"connect", server.connect}};
+    json.update(EndpointSettingsJson(server.spec.endpoint,
+                                     server.address.substr(0, server.address.rfind(':'))));
+    return session.Print(json);
+  }
+  if (server.summary.empty()) {
+    PrintLocalServer(server);
+  } else {
+    session.Say(server.summary);
+    session.Say("Connect:  " + server.connect);
+  }
+  if (server.spec.use_reserve) {
+    session.Say("It may use the disk reserve. After deleting data, run: " +
+                control::Command({server.spec.engine, server.volume}));
+  }
 }
 
 absl::Status RunSwitch(const Session& session, const std::string& engine,
@@ -81,24 +112,7 @@ absl::Status RunSwitch(const Session& session, const std::string& engine,
   }
   ASSIGN_OR_RETURN(const auto server,
                    launcher::SwitchServerTo(launcher, engine, volume, options.switch_to));
-  PrintServerOnHosts(session, server);
-  return absl::OkStatus();
-}
-
-absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launcher,
-                              const launcher::ServerRequest& request) {
-  if (!request.cache.directory.empty()) {
-    return control::Refused({"--cache-dir does not apply to a cluster on hosts",
-                             "each host chooses its own directory",
-                             "set CACHE_DIR in /etc/default/hexad on the hosts"});
-  }
-  const auto server = launcher::ServeOnHosts(launcher, request);
-  if (!server.ok()) return server.status();
-  PrintServerOnHosts(session, *server);
-  if (request.use_reserve.value_or(false)) {
-    session.Say("It may use the disk reserve. After deleting data, run: " +
-                control::Command({request.engine, request.volume}));
-  }
+  PrintRunningServer(session, server);
   return absl::OkStatus();
 }
 
@@ -156,45 +170,9 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   absl::Status supported =
       launcher::CheckEndpointSupported(engine.name, *change, launcher->record().on_hosts());
   if (!supported.ok()) return supported;
-  if (launcher->record().on_hosts()) return RunServerOnHosts(session, *launcher, request);
-  const auto server = launcher::Serve(*launcher, request);
-  if (!server.ok()) return server.status();
+  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
-  const bool imported = launcher::ServesImportedData(
-      launcher::ServingOf(launcher->dir(), engine, *server).recipe_dir);
-  const std::string connect =
-      engine.connect(server->spec.port) + (imported ? engine.password_flag : "");
-  if (session.json) {
-    nlohmann::ordered_json json{{"volume", volume},
-                                {"engine", engine.name},
-                                {"address", server->address()},
-                                {"connect", connect}};
-    json.update(EndpointSettingsJson(server->spec.endpoint, "127.0.0.1"));
-    session.Print(json);
-    return absl::OkStatus();
-  }
-  if (const control::EndpointSpec& endpoint = server->spec.endpoint; endpoint.replicas > 0) {
-    std::cout << "writer   " << server->address() << "\nreaders  127.0.0.1:" << endpoint.reader_port
-              << "   " << Count(endpoint.replicas, "replica") << "\n";
-  }
-  if (server->spec.endpoint.pause_after_ms > 0) {
-    std::cout << volume << " at " << server->address()
-              << " pauses when idle; a connection wakes it\n";
-  }
-  const char* access =
-      imported ? "The imported database keeps its accounts and passwords."
-               : "It listens on this machine only, and needs no password unless you set one.";
-  std::cout << "Connect:  " << connect << "\n"
-            << (server->spec.options.empty()
-                    ? access
-                    : "It runs with your options, which are saved for later starts.")
-            << "  Backtrack:  " << control::Command({"backtrack", volume, "--to", "-30s"})
-            << "    Clone:  "
-            << control::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
-  if (server->spec.use_reserve) {
-    std::cout << "It may use the disk reserve. After deleting data, run: "
-              << control::Command({engine.name, volume}) << "\n";
-  }
+  PrintRunningServer(session, server);
   return absl::OkStatus();
 }
 

@@ -20,11 +20,11 @@
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/hosts/commands.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/site_commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -108,9 +108,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
                       control::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
-    const auto forget =
-        launcher->record().on_hosts() ? launcher::ForgetServerOnHosts : launcher::ForgetServer;
-    if (absl::Status ended = forget(*launcher, options.name); !ended.ok()) return ended;
+    RETURN_IF_ERROR(launcher::CommandsOf(*launcher).forget(*launcher, options.name));
   }
   if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
   if (dropped.ok() && !announced.ok()) return announced;

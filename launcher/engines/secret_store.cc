@@ -64,6 +64,15 @@ std::optional<std::string> ConcealedOptionName(const std::string& word) {
   return reference ? std::optional(reference->name) : std::nullopt;
 }
 
+std::vector<std::string> TakeReferences(std::vector<std::string>& words) {
+  std::vector<std::string> references;
+  for (std::string& word : std::exchange(words, {})) {
+    const bool is_reference = ConcealedOptionName(word).has_value();
+    (is_reference ? references : words).push_back(std::move(word));
+  }
+  return references;
+}
+
 SecretStore::SecretStore(const std::string& directory, std::string volume)
     : directory_(absl::StrCat(directory, "/", volume)), volume_(std::move(volume)) {}
 

@@ -18,6 +18,8 @@ namespace hexad::launcher {
 
 // The name of the option that `word` stands for; nothing if it is an ordinary word.
 std::optional<std::string> ConcealedOptionName(const std::string& word);
+// Removes the words that stand for options, and returns them.
+std::vector<std::string> TakeReferences(std::vector<std::string>& words);
 
 class SecretStore {
  public:

@@ -25,6 +25,7 @@
 #include "launcher/starter.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -280,7 +281,7 @@ absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                        control::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
 }
 
-absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request) {
+absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request) {
   const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
   FileLock awake = AwakeLock(launcher.dir(), request.volume);
   const auto change =
@@ -288,9 +289,13 @@ absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& reque
   if (!change.ok()) return change.status();
   absl::Status started = AwaitServer(launcher, request.volume, earlier);
   if (started.ok()) {
-    started = AwaitChangedReplicas(launcher, *change);
-    if (!started.ok()) return started;
-    return change->after;
+    RETURN_IF_ERROR(AwaitChangedReplicas(launcher, *change));
+    const SavedServer& server = change->after;
+    const Engine& engine = *FindEngine(request.engine);
+    const bool imported = ServesImportedData(ServingOf(launcher.dir(), engine, server).recipe_dir);
+    return RunningServer{server.volume, server.spec, server.address(),
+                         engine.connect(server.spec.port) + (imported ? engine.password_flag : ""),
+                         imported};
   }
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&
@@ -316,26 +321,25 @@ absl::Status StopServer(Launcher& launcher, const std::string& engine, const std
   return stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
 }
 
-absl::Status InheritServer(Launcher& launcher, const std::string& parent,
-                           const std::string& clone) {
-  if (!HasServer(launcher.dir(), parent)) return absl::OkStatus();
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  const auto known = SyncServer(launcher, parent);
-  if (!known.ok()) return known.status();
-  const auto engine = EngineOf(*known);
-  if (!engine.ok()) return engine.status();
-  const std::string secrets = launcher.dir().secrets_folder();
-  auto options = SecretStore(secrets, parent).Reveal(**engine, known->spec.options);
-  if (options.ok())
-    options = SecretStore(secrets, clone).Conceal(**engine, (*engine)->OptionsOfClone(*options));
-  // With the parent's references, the clone refuses to start instead of dropping a password.
-  SavedServer server{.volume = clone};
-  server.spec.engine = known->spec.engine;
-  server.spec.options = options.value_or(known->spec.options);
-  absl::Status saved = CommitServer(launcher, server);
-  saved.Update(options.status());
-  return saved;
+// References stay, so that the server refuses to start instead of dropping a password.
+absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
+                                                           const SavedServer& settings) {
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
+  const auto known = SyncServer(launcher, settings.volume);
+  if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
+  SavedServer server{.volume = settings.volume};
+  if (known.ok()) server.spec = known->spec;
+  server.spec.engine = engine->name;
+  server.spec.stopped = true;
+  std::vector<std::string>& options = server.spec.options = settings.spec.options;
+  const std::vector<std::string> references = TakeReferences(options);
+  ASSIGN_OR_RETURN(
+      options,
+      SecretStore(launcher.dir().secrets_folder(), server.volume).Conceal(*engine, options));
+  options.insert(options.end(), references.begin(), references.end());
+  if (!known.ok() || known->spec != server.spec) RETURN_IF_ERROR(CommitServer(launcher, server));
+  return std::vector<std::string>();
 }
 
 absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {

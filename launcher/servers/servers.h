@@ -34,14 +34,20 @@ struct ServerRequest {
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request);
 
-// Wakes a paused server. Returns once it accepts clients. If it fails to start, the previous spec is restored.
-absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request);
-// It keeps its port and options, and stays down until the next Serve.
-absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
+struct RunningServer {
+  std::string volume;
+  control::ServerSpec spec = {};
+  std::string address = {};  // on hosts, of the active one
+  std::string connect = {};  // a command to paste
+  bool is_imported = false;  // it has its own accounts
+  std::string summary = {};  // on hosts: "PostgreSQL serves on h1; h2 and h3 stand by"
+};
 
-// Gives a new clone a stopped server with its parent's options, which may require a password.
-absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);
-// For a volume that was dropped.
+// SiteCommands describes these. Serve also wakes a paused server.
+absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request);
+absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
+absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
+                                                           const SavedServer& settings);
 absl::Status ForgetServer(Launcher& launcher, const std::string& volume);
 
 struct StartedServers {
@@ -64,8 +70,6 @@ struct BacktrackResult {
   uint64_t start_us = 0;
   int replicas = 0;  // that were restarted, and serve again
 };
-// Stops the volume's server, if it should run, for the backtrack. The server starts again even if the
-// backtrack fails or this process dies.
 absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
                                                     const v1::Target& target);
 

@@ -33,6 +33,13 @@ absl::StatusOr<ServerSpec> ReadSpecOrNone(const control::Cluster& cluster,
   return absl::IsNotFound(spec.status()) ? ServerSpec() : spec;
 }
 
+// Also the default spec if the register is damaged.
+absl::StatusOr<ServerSpec> ReadSpecToReplace(const control::Cluster& cluster,
+                                             const std::string& volume) {
+  auto spec = ReadSpecOrNone(cluster, volume);
+  return absl::IsDataLoss(spec.status()) ? ServerSpec() : spec;
+}
+
 absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std::string& engine,
                                       const std::string& volume) {
   auto spec = ReadSpecOrNone(cluster, volume);
@@ -50,7 +57,7 @@ bool AreBackingOff(const std::vector<Candidate>& candidates) {
 }
 
 // REQUIRES: the first candidate serves, unless the server is paused.
-ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer& server,
+RunningServer DescribeServerOnHosts(const Launcher& launcher, const SavedServer& server,
                                     const Engine& engine,
                                     const std::vector<Candidate>& candidates) {
   RemoteServer remote{.hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
@@ -75,10 +82,10 @@ ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer&
                                            : " is paused; a connection to any host wakes it";
   if (active.is_active() && server.spec.endpoint.exists()) summary += "; any host takes clients";
   return {.volume = server.volume,
-          .engine = engine.name,
+          .spec = server.spec,
           .address = active.Address(server.spec.port),
-          .summary = engine.title + summary,
-          .connect = engine.connect_tls(remote)};
+          .connect = engine.connect_tls(remote),
+          .summary = engine.title + summary};
 }
 
 absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
@@ -146,7 +153,7 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   return SpecChange{*std::move(before), *std::move(after), differs};
 }
 
-absl::StatusOr<ServerOnHosts> AwaitServerOnHosts(Launcher& launcher, const SavedServer& server,
+absl::StatusOr<RunningServer> AwaitServerOnHosts(Launcher& launcher, const SavedServer& server,
                                                  size_t expected) {
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
@@ -248,7 +255,7 @@ absl::StatusOr<std::vector<Candidate>> AwaitSuccessor(const control::Cluster& cl
 
 }  // namespace
 
-absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher) {
+absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
   const Deployment deployment = launcher.record().deployment;
   std::vector<SavedServer> wanted;
   for (const HostedServer& hosted : deployment.servers) {
@@ -263,7 +270,7 @@ absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher) {
     if (!change.ok()) return change.status();
     wanted.push_back({.volume = hosted.volume, .spec = change->after});
   }
-  std::vector<ServerOnHosts> servers;
+  std::vector<RunningServer> servers;
   for (const SavedServer& server : wanted) {
     auto serving = AwaitServerOnHosts(launcher, server, deployment.hosts.size());
     if (!serving.ok()) return serving.status();
@@ -272,7 +279,12 @@ absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher) {
   return servers;
 }
 
-absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
+absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
+  if (!request.cache.directory.empty()) {
+    return control::Refused({"--cache-dir does not apply to a cluster on hosts",
+                             "each host chooses its own directory",
+                             "set CACHE_DIR in /etc/default/hexad on the hosts"});
+  }
   const auto change = RegisterServer(launcher, request);
   if (!change.ok()) return change.status();
   const SavedServer wanted{.volume = request.volume, .spec = change->after};
@@ -285,7 +297,7 @@ absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerReque
   return server;
 }
 
-absl::StatusOr<ServerOnHosts> SwitchServerTo(Launcher& launcher, const std::string& engine,
+absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
                                              const std::string& volume, const std::string& host) {
   ASSIGN_OR_RETURN(const ServerSpec before, ReadSpecOf(launcher.cluster(), engine, volume));
   ASSIGN_OR_RETURN(const ServerSpec spec,
@@ -309,17 +321,19 @@ absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
   return stopped;
 }
 
-absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,
-                                  const std::string& clone) {
-  const auto known = ReadSpecOrNone(launcher.cluster(), parent);
-  if (!known.ok() || known->generation == 0) return known.status();
-  const auto engine = EngineOf({.volume = parent, .spec = *known});
-  if (!engine.ok()) return engine.status();
-  return ServerRegister(launcher.cluster(), clone)
-      .Write({.generation = 1,
-              .engine = known->engine,
-              .options = (*engine)->OptionsOfClone(known->options)})
-      .status();
+// Hosts have no secret files, and their servers require a password in any case.
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& launcher,
+                                                                  const SavedServer& settings) {
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+  ASSIGN_OR_RETURN(const ServerSpec old, ReadSpecToReplace(launcher.cluster(), settings.volume));
+  ServerSpec spec = old;
+  spec.engine = engine->name;
+  spec.stopped = true;
+  spec.options = settings.spec.options;
+  std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
+  if (spec != old)
+    RETURN_IF_ERROR(ServerRegister(launcher.cluster(), settings.volume).Advance(spec).status());
+  return warnings;
 }
 
 absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) {

@@ -11,27 +11,19 @@
 
 namespace hexad::launcher {
 
-struct ServerOnHosts {
-  std::string volume;
-  std::string engine;
-  std::string address;  // of the active host
-  std::string summary;  // "PostgreSQL serves on h1; h2 and h3 stand by"
-  std::string connect;  // a command to paste
-};
-
 // Registers those servers of `hexad init --serve` that have no register yet, and waits for each that
 // should run.
-absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher);
+absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher);
 
 // If every candidate fails to start it, the previous spec is restored.
-absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request);
+absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request);
 // Returns once `host` serves. The settings stay as they are.
-absl::StatusOr<ServerOnHosts> SwitchServerTo(Launcher& launcher, const std::string& engine,
+absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
                                              const std::string& volume, const std::string& host);
 absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
                                const std::string& volume);
-absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,
-                                  const std::string& clone);
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& launcher,
+                                                                  const SavedServer& settings);
 absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume);
 // Stops a server that has an endpoint, and fences any other. Waits for its successor.
 absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,

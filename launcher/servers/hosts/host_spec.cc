@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "launcher/engines/secret_store.h"
 #include "launcher/servers/server_process.h"
 
 namespace hexad::launcher {
@@ -107,6 +108,23 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     }
   }
   return spec;
+}
+
+std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std::string>& words) {
+  TakeReferences(words);
+  std::vector<std::string> warnings;
+  for (const ServerOption& option : engine.parse(std::exchange(words, {}))) {
+    if (option.refusal.empty() && !HoldsCredentials(option)) {
+      words.insert(words.end(), option.words.begin(), option.words.end());
+    } else {
+      warnings.push_back(absl::StrCat(
+          "the option ", option.name, " is left out: ",
+          !option.refusal.empty() ? option.refusal
+                                  : "it may contain a password, and cannot be saved on hosts "
+                                    "(docs/guides/databases.md, Settings)"));
+    }
+  }
+  return warnings;
 }
 
 absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,

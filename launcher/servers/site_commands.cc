@@ -1,0 +1,71 @@
+#include "launcher/servers/site_commands.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/server_specs.h"
+#include "process/status_macros.h"
+
+namespace hexad::launcher {
+namespace {
+
+// With the references to its secrets. A local copy may be older than the register, or not migrated.
+absl::StatusOr<control::ServerSpec> CurrentSpec(Launcher& launcher, const std::string& volume) {
+  if (launcher.record().on_hosts())
+    return control::ServerRegister(launcher.cluster(), volume).Read();
+  if (!HasServer(launcher.dir(), volume)) return absl::NotFoundError("it has no server");
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
+  ASSIGN_OR_RETURN(const SavedServer server, SyncServer(launcher, volume));
+  return server.spec;
+}
+
+}  // namespace
+
+const SiteCommands& CommandsOf(const Launcher& launcher) {
+  static constexpr SiteCommands kLocal{Serve,        StopServer,          SaveStoppedServer,
+                                       ForgetServer, BacktrackWithServer, /*stores_secrets=*/true};
+  static constexpr SiteCommands kHosts{ServeOnHosts, StopServerOnHosts, SaveStoppedServerOnHosts,
+                                       ForgetServerOnHosts, BacktrackOnHosts};
+  return launcher.record().on_hosts() ? kHosts : kLocal;
+}
+
+absl::Status InheritServer(Launcher& launcher, const std::string& parent,
+                           const std::string& clone) {
+  const auto known = CurrentSpec(launcher, parent);
+  if (!known.ok()) return absl::IsNotFound(known.status()) ? absl::OkStatus() : known.status();
+  SavedServer server{.volume = clone, .spec = *known};
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+  // With the parent's references, the clone refuses to start instead of dropping a password.
+  const auto options =
+      SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
+  if (options.ok()) server.spec.options = engine->OptionsOfClone(*options);
+  ASSIGN_OR_RETURN(const auto warnings, CommandsOf(launcher).save_stopped(launcher, server));
+  std::ranges::for_each(warnings, launcher.options().say);
+  return options.status();
+}
+
+absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
+    Launcher& launcher, const std::string& volume, const control::ServerSpec& original) {
+  SavedServer server{.volume = volume, .spec = {.engine = original.engine}};
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+  std::vector<std::string> options = original.options;
+  const std::vector<std::string> lost = TakeReferences(options);
+  server.spec.options = engine->OptionsOfClone(options);
+  std::vector<std::string> warnings;
+  for (const std::string& reference : lost) {
+    const std::string name = ConcealedOptionName(reference).value_or("");
+    if (std::ranges::count(engine->in_a_clone, name, &Setting::name) > 0) continue;
+    server.spec.options.push_back(reference);
+    warnings.push_back(absl::StrCat("the backup lacks the value of the option ", name,
+                                    "; pass it again: ", control::Command({engine->name, volume}),
+                                    " -- OPTION"));
+  }
+  ASSIGN_OR_RETURN(const auto left_out, CommandsOf(launcher).save_stopped(launcher, server));
+  warnings.insert(warnings.end(), left_out.begin(), left_out.end());
+  return warnings;
+}
+
+}  // namespace hexad::launcher

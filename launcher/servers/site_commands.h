@@ -1,0 +1,39 @@
+// The commands for database servers, whether the cluster is local (servers.h) or on hosts
+// (hosts/commands.h).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "launcher/servers/servers.h"
+
+namespace hexad::launcher {
+
+struct SiteCommands {
+  // Returns once it accepts clients. If it fails to start, the previous spec is restored.
+  absl::StatusOr<RunningServer> (*serve)(Launcher& launcher, const ServerRequest& request);
+  // It keeps its port and options, and stays down until it is served again.
+  absl::Status (*stop)(Launcher& launcher, const std::string& engine, const std::string& volume);
+  // Marks the server as stopped, and gives it the engine, options and origin of `settings`. Returns a
+  // warning for each option that this site cannot store. It can be repeated.
+  absl::StatusOr<std::vector<std::string>> (*save_stopped)(Launcher& launcher,
+                                                           const SavedServer& settings);
+  // For a volume that was dropped.
+  absl::Status (*forget)(Launcher& launcher, const std::string& volume);
+  // A server that should run starts again, even if the backtrack fails or this process dies.
+  absl::StatusOr<BacktrackResult> (*backtrack)(Launcher& launcher, const std::string& volume,
+                                               const v1::Target& target);
+  bool stores_secrets = false;  // options may contain passwords
+};
+
+const SiteCommands& CommandsOf(const Launcher& launcher);
+
+// Gives a new clone a stopped server with its parent's options, which may require a password.
+absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);
+
+// Likewise for a volume that was restored from a backup. Returns a warning for each option that it
+// cannot have here.
+absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
+    Launcher& launcher, const std::string& volume, const control::ServerSpec& original);
+
+}  // namespace hexad::launcher
