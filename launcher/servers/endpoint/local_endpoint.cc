@@ -9,6 +9,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/endpoint/pausing.h"
+#include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
 
@@ -88,7 +89,12 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   const int reader_port = settings.pool ? settings.pooled_reader_port : settings.reader_port;
   absl::Status listens = Listen(Route::kWriter, settings.pool ? settings.pooled_port : spec_.port);
   listens.Update(Listen(Route::kReader, settings.replicas > 0 ? reader_port : 0));
-  listens.Update(pools_.Open(local_.dir(), {.volume = volume_, .spec = spec_}));
+  if (const ClusterDir& dir = local_.dir(); settings.pool) {
+    listens.Update(
+        pools_.Open(spec_, {.serving = ServingOf(dir, *FindEngine("postgres"), {volume_, spec_}),
+                            .directory = dir.server_folder(volume_),
+                            .log = dir.log_file(volume_)}));
+  }
   SetProblem(listen_problem_, listens.ok() ? control::Story() : control::StoryOf(listens));
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {

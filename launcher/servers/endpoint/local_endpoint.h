@@ -14,7 +14,7 @@
 #include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/pool/local_pools.h"
+#include "launcher/servers/pool/pools.h"
 
 namespace hexad::launcher {
 
@@ -64,7 +64,7 @@ class LocalEndpoint {
   const std::function<void()> notify_;
   control::ServerSpec spec_;
   std::optional<endpoint::Endpoint> endpoint_;
-  LocalPools pools_;
+  Pools pools_;
   bool has_writer_ = false;
   uint32_t waited_ = 0;  // see EndpointReport
   uint32_t aborted_ = 0;

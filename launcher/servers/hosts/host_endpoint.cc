@@ -37,7 +37,7 @@ HostEndpoint::HostEndpoint(CandidateOptions options, control::Connections nodes,
 absl::Status HostEndpoint::problem() const {
   absl::Status problem = listen_error_;
   problem.Update(route_error_);
-  if (pool_) problem.Update(pool_->state().problem);
+  problem.Update(pools_.state().problem);
   return problem;
 }
 
@@ -49,7 +49,7 @@ std::optional<endpoint::EndpointState> HostEndpoint::state() const {
 }
 
 void HostEndpoint::Close() {
-  pool_.reset();
+  pools_ = {};
   pool_log_.Finish();
   endpoint_.reset();
   watch_.reset();
@@ -65,10 +65,8 @@ void HostEndpoint::Close() {
 }
 
 absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
-  if (pool_ && (!spec.endpoint.pool || pool_->options().port != spec.port ||
-                pool_->options().upstream_port != spec.endpoint.pooled_port)) {
-    pool_.reset();
-  }
+  pools_.CloseSurplus(spec);
+  has_pool_ = spec.endpoint.pool;
   if (!forwarder_) {
     auto forwarder = endpoint::Forwarder::Start();
     if (!forwarder.ok()) return forwarder.status();
@@ -93,20 +91,15 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
     }
     report_.port = port;
   }
-  if (!spec.endpoint.pool || pool_) return absl::OkStatus();
-  auto pool = Pool::Start({.host = host,
-                           .port = spec.port,
-                           .upstream_port = spec.endpoint.pooled_port,
-                           .serving = {.volume = options_.volume,
-                                       .user = ServerUser(*FindEngine("postgres")),
-                                       .temporary = {},
-                                       .recipe_dir = {},
-                                       .secrets_dir = options_.secrets_dir},
-                           .directory = options_.state_dir + "/pool",
-                           .log = options_.state_dir + "/pool.log"});
-  if (!pool.ok()) return pool.status();
-  pool_ = *std::move(pool);
-  return absl::OkStatus();
+  if (!has_pool_) return absl::OkStatus();
+  return pools_.Open(spec, {.host = host,
+                            .serving = {.volume = options_.volume,
+                                        .user = ServerUser(*FindEngine("postgres")),
+                                        .temporary = {},
+                                        .recipe_dir = {},
+                                        .secrets_dir = options_.secrets_dir},
+                            .directory = options_.state_dir,
+                            .log = options_.state_dir + "/pool.log"});
 }
 
 void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
@@ -117,7 +110,7 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   }
   if (!own.is_exiting) listen_error_ = Open(spec);
   if (!endpoint_ || !watch_) return;
-  if (pool_) pool_log_.Relay();
+  if (has_pool_) pool_log_.Relay();
   auto peers = watch_->latest();
   if (peers) std::erase_if(*peers, [&](const auto& one) { return one.name == options_.advertise; });
   const std::vector<Candidate> heard = peers.value_or(std::vector<Candidate>());
@@ -135,10 +128,7 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   // Clients that arrived during the stop still wait, and so wake the server.
   if (is_pausing && !own.has_volume) endpoint_->NoteRunning();
   may_run_ = own.has_volume ? !is_pausing : decision.may_start;
-  if (pool_) {
-    pool_->SetPauseAfter(spec.endpoint.pause_after_ms);
-    pool_->SetDraining(!upstream_);
-  }
+  pools_.Step(endpoint_->state(), now);
   Report(decision, spec.endpoint.pause_after_ms > 0);
   watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
                                        state.clients > 0));
@@ -166,10 +156,10 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
     drain_began_ = now;  // the next step counts the sessions, after the withdrawal
     return false;
   }
-  delays_stop_ = endpoint_->state().writer_sessions > 0 &&
-                 now - *drain_began_ < DrainTimeout(pool_ != nullptr);
+  delays_stop_ =
+      endpoint_->state().writer_sessions > 0 && now - *drain_began_ < DrainTimeout(has_pool_);
   if (own.is_exiting && !delays_stop_) {  // so that its clients try another host
-    pool_.reset();
+    pools_ = {};
     endpoint_->StopListening(endpoint::Route::kWriter);
   }
   return false;
@@ -223,7 +213,7 @@ void HostEndpoint::Report(const HostRouter::Decision& decision, bool may_pause) 
   if (wakes && may_pause) ++wakes_;
   report_.wants_server = decision.wants_server;
   report_.clients = state.clients;
-  report_.waiting = pool_ ? pool_->state().waiting : state.waiting;
+  report_.waiting = has_pool_ ? pools_.state().waiting : state.waiting;
   if (!upstream_) report_.waited = std::max(report_.waited, report_.waiting);
 }
 

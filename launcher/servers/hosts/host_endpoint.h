@@ -13,7 +13,7 @@
 #include "launcher/servers/hosts/candidate_options.h"
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/log_relay.h"
-#include "launcher/servers/pool/pool.h"
+#include "launcher/servers/pool/pools.h"
 
 namespace hexad::launcher {
 
@@ -60,7 +60,8 @@ class HostEndpoint {
   LogRelay pool_log_;
   std::unique_ptr<endpoint::Forwarder> forwarder_;
   std::optional<endpoint::Endpoint> endpoint_;
-  std::unique_ptr<Pool> pool_;
+  Pools pools_;
+  bool has_pool_ = false;
   std::optional<control::CandidateWatch> watch_;
   HostRouter router_;
 

@@ -1,4 +1,4 @@
-// The pools in front of one volume's local endpoint, for its writer's and its readers' address.
+// The pools in front of one volume's endpoint, for its writer's and its readers' address.
 // Not thread-safe.
 #pragma once
 
@@ -7,17 +7,18 @@
 
 #include "absl/status/status.h"
 #include "compute/endpoint/core/router.h"
-#include "launcher/server_files.h"
+#include "control/server_register.h"
 #include "launcher/servers/pool/pool.h"
 
 namespace hexad::launcher {
 
-class LocalPools {
+class Pools {
  public:
   // Releases the ports that `spec` gives to no pool.
   void CloseSurplus(const control::ServerSpec& spec);
+  // Each pool gets its ports from `spec`, and a subdirectory of that in `shared`.
   // REQUIRES: the endpoint has released the public ports.
-  absl::Status Open(const ClusterDir& dir, const SavedServer& server);
+  absl::Status Open(const control::ServerSpec& spec, const PoolOptions& shared);
   // Drains each pool while a server behind it is leaving or missing.
   void Step(const endpoint::EndpointState& endpoint, control::Millis now);
 

@@ -1,12 +1,10 @@
-#include "launcher/servers/pool/local_pools.h"
+#include "launcher/servers/pool/pools.h"
 
 #include <utility>
 
-#include "launcher/servers/server_process.h"
-
 namespace hexad::launcher {
 
-void LocalPools::CloseSurplus(const control::ServerSpec& spec) {
+void Pools::CloseSurplus(const control::ServerSpec& spec) {
   const control::EndpointSpec& settings = spec.endpoint;
   const auto keep_if = [&](std::unique_ptr<Pool>& pool, int port, int upstream_port) {
     if (pool && (!settings.pool || pool->options().port != port ||
@@ -18,23 +16,23 @@ void LocalPools::CloseSurplus(const control::ServerSpec& spec) {
   keep_if(readers_, settings.replicas > 0 ? settings.reader_port : 0, settings.pooled_reader_port);
 }
 
-absl::Status LocalPools::Open(const ClusterDir& dir, const SavedServer& server) {
-  const control::EndpointSpec& settings = server.spec.endpoint;
+absl::Status Pools::Open(const control::ServerSpec& spec, const PoolOptions& shared) {
+  const control::EndpointSpec& settings = spec.endpoint;
   if (!settings.pool) return absl::OkStatus();
   const auto start = [&](std::unique_ptr<Pool>& pool, const char* name, int port, int upstream) {
     if (!pool) {
-      auto started = Pool::Start({.port = port,
-                                  .upstream_port = upstream,
-                                  .serving = ServingOf(dir, *FindEngine("postgres"), server),
-                                  .directory = dir.server_folder(server.volume) + name,
-                                  .log = dir.log_file(server.volume)});
+      PoolOptions options = shared;
+      options.port = port;
+      options.upstream_port = upstream;
+      options.directory += name;
+      auto started = Pool::Start(std::move(options));
       if (!started.ok()) return started.status();
       pool = *std::move(started);
     }
     pool->SetPauseAfter(settings.pause_after_ms);
     return absl::OkStatus();
   };
-  absl::Status status = start(writer_, "/pool", server.spec.port, settings.pooled_port);
+  absl::Status status = start(writer_, "/pool", spec.port, settings.pooled_port);
   if (settings.replicas > 0) {
     status.Update(
         start(readers_, "/reader-pool", settings.reader_port, settings.pooled_reader_port));
@@ -42,7 +40,7 @@ absl::Status LocalPools::Open(const ClusterDir& dir, const SavedServer& server) 
   return status;
 }
 
-void LocalPools::Step(const endpoint::EndpointState& endpoint, control::Millis now) {
+void Pools::Step(const endpoint::EndpointState& endpoint, control::Millis now) {
   constexpr control::Millis kRebalanceFor{1'000};
   const bool has_writer = endpoint.writer_generation.has_value();
   if (writer_) writer_->SetDraining(!has_writer);
@@ -57,7 +55,7 @@ void LocalPools::Step(const endpoint::EndpointState& endpoint, control::Millis n
   }
 }
 
-PoolState LocalPools::state() const {
+PoolState Pools::state() const {
   PoolState both;
   for (const Pool* pool : {writer_.get(), readers_.get()}) {
     if (pool == nullptr) continue;
