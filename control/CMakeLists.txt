@@ -4,6 +4,7 @@ hexad_library(hexad_json DIRECTORIES json LINK absl::statusor nlohmann_json::nlo
 # Operates any cluster over gRPC.
 hexad_library(hexad_control DIRECTORIES . base certs jobs repair servers status
               LINK hexad_compute_host hexad_json)
+target_link_libraries(hexad_control PRIVATE hexad_process)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_control PRIVATE -fclang-abi-compat=17)
 endif()

@@ -20,6 +20,7 @@ void EncodeEndpointSpec(const EndpointSpec& spec, v1::ServerValue::Endpoint& wir
   wire.set_server_port(spec.server_port);
   wire.set_pooled_port(spec.pooled_port);
   wire.set_pooled_reader_port(spec.pooled_reader_port);
+  wire.set_replica_port(spec.replica_port);
 }
 
 EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
@@ -30,7 +31,8 @@ EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
           .reader_port = wire.reader_port(),
           .server_port = wire.server_port(),
           .pooled_port = wire.pooled_port(),
-          .pooled_reader_port = wire.pooled_reader_port()};
+          .pooled_reader_port = wire.pooled_reader_port(),
+          .replica_port = wire.replica_port()};
 }
 
 std::string EncodeServerSpec(const ServerSpec& spec) {
@@ -48,6 +50,9 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   wire.set_cache_disk(spec.cache.disk);
   wire.set_cache_directory(spec.cache.directory);
   for (const std::string& host : spec.yielding) wire.add_yielding(host);
+  wire.set_origin(spec.origin);
+  wire.set_clone_id(spec.clone_id);
+  wire.set_mount_port(spec.mount_port);
   return wire.SerializeAsString();
 }
 
@@ -64,7 +69,10 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .use_reserve = wire.use_reserve(),
                   .adjusted_in = wire.adjusted_in(),
                   .adjusted_from = wire.adjusted_from(),
-                  .cache = {wire.cache_memory(), wire.cache_disk(), wire.cache_directory()}};
+                  .cache = {wire.cache_memory(), wire.cache_disk(), wire.cache_directory()},
+                  .origin = wire.origin(),
+                  .clone_id = wire.clone_id(),
+                  .mount_port = wire.mount_port()};
   if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
   spec.yielding.assign(wire.yielding().begin(), wire.yielding().end());
@@ -95,12 +103,29 @@ bool EndpointSpec::IsValid() const {
   return replicas >= 0 && replicas <= kMaxReplicas && pause_after_ms >= 0 &&
          pause_after_ms <= kYearMs && max_lag_ms > 0 && max_lag_ms <= kYearMs &&
          is_port(server_port, exists()) && is_port(reader_port, replicas > 0) &&
-         is_port(pooled_port, pool) && is_port(pooled_reader_port, pool && replicas > 0);
+         is_port(pooled_port, pool) && is_port(pooled_reader_port, pool && replicas > 0) &&
+         is_port(replica_port, false);
 }
 
 bool ServerSpec::IsValid() const {
   return generation > 0 && generation < UINT64_MAX / 2 && !engine.empty() &&
          port >= (stopped ? 0 : 1) && port <= UINT16_MAX && endpoint.IsValid();
+}
+
+std::set<int> ServerSpec::Ports() const {
+  std::set<int> ports = {port,
+                         mount_port,
+                         endpoint.reader_port,
+                         endpoint.server_port,
+                         endpoint.pooled_port,
+                         endpoint.pooled_reader_port,
+                         endpoint.replica_port};
+  ports.erase(0);
+  return ports;
+}
+
+std::set<int> ServerSpec::PublicPorts() const {
+  return {port, endpoint.replicas > 0 ? endpoint.reader_port : port};
 }
 
 absl::Status ServerRegister::Connect() {

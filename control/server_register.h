@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +32,7 @@ struct EndpointSpec {
   int server_port = 0;
   int pooled_port = 0;
   int pooled_reader_port = 0;
+  int replica_port = 0;  // on hosts, where other endpoints reach this host's replica
 
   bool operator==(const EndpointSpec&) const = default;
   bool exists() const { return replicas > 0 || pool || pause_after_ms > 0; }
@@ -51,11 +53,17 @@ struct ServerSpec {
   process::CacheSettings cache = {};  // hosts ignore its directory
   // In generation `adjusted_in`, these hosts leave the server to others (servers/switchover.h).
   std::vector<std::string> yielding = {};
+  // Of a clone or restore on hosts (servers/clone_policy.h).
+  std::string origin = {};  // the volume of `init --serve` that permits it
+  uint64_t clone_id = 0;    // its timeline, if the clone managers run it; otherwise 0
+  int mount_port = 0;
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;
   // The server and its replicas restart when this changes.
   uint64_t run_generation() const { return generation == adjusted_in ? adjusted_from : generation; }
+  std::set<int> Ports() const;        // all that are assigned
+  std::set<int> PublicPorts() const;  // that clients use
   int server_port() const { return endpoint.exists() ? endpoint.server_port : port; }
 };
 

@@ -1,7 +1,7 @@
 # Runs clusters, database servers and jobs on this machine: for the command line, and for tests/cluster.
 hexad_library(hexad_launcher
               DIRECTORIES . machine replicas repair recovery hosts jobs runner engines servers servers/endpoint
-                          servers/hosts servers/pool servers/replicas
+                          servers/clones servers/hosts servers/pool servers/replicas
               LINK hexad_control hexad_recovery hexad_process hexad_process_tls hexad_faults hexad_endpoint hexad_files
                    hexad_replication_io hexad_servers OpenSSL::Crypto PkgConfig::libpq PkgConfig::hiredis)
 hexad_embed(hexad_launcher engines/scripts launcher/engines/scripts.h hexad::launcher)

@@ -21,6 +21,13 @@ constexpr const char* kHostComputeMetrics = "127.0.0.1:9400";
 
 }  // namespace
 
+control::ClonePolicy Deployment::Clones() const {
+  control::ClonePolicy policy{.ports = clone_ports};
+  for (const HostedServer& server : servers)
+    policy.origins.push_back({server.volume, server.engine});
+  return policy;
+}
+
 std::string HostRecord::Address(int port) const {
   const bool ipv6 = name.find(':') != std::string::npos;
   return ipv6 ? absl::StrCat("[", name, "]:", port) : absl::StrCat(name, ":", port);

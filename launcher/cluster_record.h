@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "control/servers/clone_policy.h"
 #include "process/cache_settings.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
@@ -69,6 +70,9 @@ struct Deployment {
   int serial = 0;   // of the newest bundles
   std::vector<uint64_t> lineage =
       {};  // a random id for each of the latest serials, the newest last
+  control::PortRange clone_ports = {};
+
+  control::ClonePolicy Clones() const;
 };
 
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the

@@ -85,6 +85,8 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.Require(!deployment.hosts.empty(), "no hosts");
   json.Field("servers", deployment.servers, ListOf(HostedServerFields));
   json.OmittedIf(deployment.server_names.empty(), "server_names", deployment.server_names);
+  json.OmittedIf(deployment.clone_ports == control::PortRange(), "clone_ports",
+                 deployment.clone_ports, control::PortRangeFields);
 }
 
 void ClusterRecordFields(JsonValue json, ClusterRecord& record) {

@@ -180,6 +180,9 @@ void AddInit(CLI::App& app, Session& session) {
                    "Add a server that any host can run: postgres, mariadb or redis")
       ->type_name("ENGINE[:VOLUME[:PORT]]")
       ->allow_extra_args(false);
+  verb->add_option("--clone-ports", request.clone_ports,
+                   "Ports for the servers of clones and restores (default: 7700-7999)")
+      ->type_name("FIRST-LAST");
   verb->add_option("--no-serve", request.no_serve,
                    "Stop running this volume's server; keep its data")
       ->type_name("VOLUME")

@@ -162,7 +162,7 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
   std::string volume = target.substr(0, target.find('.'));  // a replica is VOLUME.N
   if (!launcher::CheckVolumeName(volume).ok()) volume = "VOLUME";
   if (volume == target && std::string_view(command).ends_with("restart")) return std::nullopt;
-  return absl::StrCat("for a server, on its host: ", command, " hexad-server@", volume);
+  return absl::StrCat("for a server, on its host: ", command, " 'hexad-*@", volume, "'");
 }
 
 // The subcommand's path, and its first positional argument if it has one.

@@ -79,6 +79,7 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
   auto options = LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs});
   if (!options.ok()) return options.status();
   theirs->options = *std::move(options);
+  theirs->origin.clear();  // a volume of the other cluster
   ASSIGN_OR_RETURN(const auto warnings,
                    launcher::CommandsOf(launcher).save_stopped(launcher, {volume, *theirs}));
   for (const std::string& warning : warnings) std::cerr << "warning: " << warning << "\n";

@@ -18,6 +18,7 @@
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/clones/clone_manager.h"
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
@@ -81,6 +82,7 @@ void PrintRunningServer(const Session& session, const launcher::RunningServer& s
                                 {"connect", server.connect}};
     json.update(EndpointSettingsJson(server.spec.endpoint,
                                      server.address.substr(0, server.address.rfind(':'))));
+    if (!server.password_file.empty()) json["password_file"] = server.password_file;
     return session.Print(json);
   }
   if (server.summary.empty()) {
@@ -215,6 +217,8 @@ struct ServeOptions {
   launcher::CandidateOptions host;
   bool endpoint = false;
   int replica = 0;  // 0: the primary
+  std::string clone;
+  std::string clone_unit;
 };
 
 absl::Status RunEndpoint(const Session& session) {
@@ -235,7 +239,10 @@ absl::Status RunLocalSupervisor(const Session& session, const launcher::Supervis
 }
 
 absl::Status RunSupervisor(const Session& session, ServeOptions options) {
-  const std::string& volume = options.local.volume;
+  options.host.is_clone = !options.clone.empty();
+  const std::string& volume = options.host.is_clone ? options.clone : options.local.volume;
+  if (volume.empty() && !options.host.topology.empty())
+    return launcher::RunCloneManager(options.host, options.clone_unit, session.LauncherOptions());
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   options.host.volume = volume;
   const bool is_local = options.host.topology.empty();
@@ -280,7 +287,9 @@ void AddSupervisor(CLI::App& app, Session& session) {
       app.add_subcommand("serve", "Supervise a volume's database server in the foreground");
   auto options = std::make_shared<ServeOptions>();
   CLI::Option* volume =
-      verb->add_option("VOLUME", options->local.volume, "Volume name")->required();
+      verb->add_option("VOLUME", options->local.volume,
+                       "Volume name; on a host, omit it to serve all clones and restores")
+          ->required();
   verb->add_flag("--endpoint", options->endpoint, "Used by the commands that start the endpoint")
       ->group("")
       ->each([volume](const std::string&) { volume->required(false); });
@@ -294,6 +303,14 @@ void AddSupervisor(CLI::App& app, Session& session) {
                  "Used by the commands that start supervisors")
       ->group("");
   AddCandidateOptions(*verb, options->host);
+  verb->get_option("--topology")->each([volume](const std::string&) { volume->required(false); });
+  for (CLI::Option* internal :
+       {verb->add_option("--clone", options->clone,
+                         "Run the clone manager's candidate for this volume"),
+        verb->add_option("--clone-unit", options->clone_unit,
+                         "The systemd template that does so")}) {
+    internal->group("")->needs("--topology")->excludes(volume);
+  }
   verb->callback([&session, options] {
     session.run = [&session, options] {
       return options->endpoint ? RunEndpoint(session) : RunSupervisor(session, *options);

@@ -134,11 +134,12 @@ Endpoint::Endpoint(Forwarder& forwarder, EndpointOptions options)
 
 Endpoint::~Endpoint() { loop_.Remove(id_); }
 
-absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address) {
+absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address,
+                                     const ListenFunction& listen) {
   const auto current = loop_.Read(id_, [&](const auto& all) { return all.PortAt(route, address); });
   if (current) return *current;
   StopListening(route);
-  auto socket = ListenAt(address);
+  auto socket = listen(address);
   if (!socket.ok()) return socket.status();
   absl::StatusOr<int> port = process::LocalPort(socket->fd());
   loop_.Change(id_, [&](ConnectionSet& all) {

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "compute/endpoint/core/router.h"
+#include "compute/endpoint/sockets.h"
 
 namespace hexad::endpoint {
 
@@ -72,7 +73,8 @@ class Endpoint {
 
   // Replaces the route's listener, unless that has this address. Returns the port, which the kernel
   // chooses for port 0. The host [::] includes IPv4. Connections stay open.
-  absl::StatusOr<int> Listen(Route route, const std::string& address);
+  absl::StatusOr<int> Listen(Route route, const std::string& address,
+                             const ListenFunction& listen = ListenAt);
   void StopListening(Route route);
 
   // Resolves the host on the caller's thread. Repeating the current offer changes nothing.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,7 @@ class Socket {
 // Blocks on DNS. The result is not empty.
 absl::StatusOr<std::vector<process::SocketAddress>> ResolveHostPort(const std::string& host_port);
 absl::StatusOr<Socket> ListenAt(const std::string& host_port);
+using ListenFunction = std::function<absl::StatusOr<Socket>(const std::string& host_port)>;
 // Sets TCP_NODELAY and keepalives.
 void TuneConnection(const Socket& socket);
 // Uses the first source of the address's family, if any. After a failure it is closed, with errno set.

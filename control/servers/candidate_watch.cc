@@ -40,6 +40,11 @@ std::optional<std::vector<Candidate>> CandidateWatch::latest() const {
   return latest_;
 }
 
+std::vector<proto::Caller> CandidateWatch::callers() const {
+  const absl::MutexLock lock(&mutex_);
+  return callers_;
+}
+
 void CandidateWatch::SetInterval(Millis interval) {
   const absl::MutexLock lock(&mutex_);
   if (std::exchange(interval_, interval) > interval) wake_.Signal();
@@ -54,7 +59,8 @@ void CandidateWatch::Run() {
     const auto nodes = client.DescribeNodes(all, /*with_segments=*/false, kTimeout);
     const uint64_t cluster = ClusterOfMostNodes(nodes);
     const absl::MutexLock lock(&mutex_);
-    if (cluster != 0) latest_ = CandidatesOf(MergeCallers(nodes, ClusterId(cluster)), volume_);
+    callers_ = MergeCallers(nodes, ClusterId(cluster));
+    if (cluster != 0) latest_ = CandidatesOf(callers_, volume_);
     while (!stopping_ && wake_.WaitUntil(&mutex_, began + interval_)) {
     }
     if (stopping_) return;

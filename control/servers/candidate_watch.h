@@ -22,6 +22,7 @@ class CandidateWatch {
 
   // As of the last time that a node responded; nothing before the first.
   std::optional<std::vector<Candidate>> latest() const;
+  std::vector<proto::Caller> callers() const;  // of all volumes
   void SetInterval(Millis interval);
 
  private:
@@ -32,6 +33,7 @@ class CandidateWatch {
   mutable absl::Mutex mutex_;
   hexad::process::CondVar wake_;
   std::optional<std::vector<Candidate>> latest_ ABSL_GUARDED_BY(mutex_);
+  std::vector<proto::Caller> callers_ ABSL_GUARDED_BY(mutex_);
   Millis interval_ ABSL_GUARDED_BY(mutex_){1'000};
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;

@@ -7,14 +7,15 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "control/base/host_commands.h"
 #include "control/json/fields.h"
+#include "control/servers/manager_report.h"
 
 namespace hexad::control {
 namespace {
 
 constexpr std::array kCandidatePhaseNames = {"idle",    "failed",       "standby", "starting",
                                              "serving", "unresponsive", "stopping"};
-constexpr uint64_t kCandidateSilentAfterMs = 3'500;  // it calls the nodes each second
 
 // The text reaches a terminal.
 std::string WithoutControlCharacters(std::string text) {
@@ -68,6 +69,7 @@ void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Field("notice", candidate.notice, CandidateText);
   json.Optional("endpoint", candidate.endpoint, CandidateEndpointFields);
   json.Optional("fitness", candidate.fitness, HostFitnessFields);
+  json.OmittedIf(!candidate.is_clone, "is_clone", candidate.is_clone);
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
@@ -124,14 +126,17 @@ std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
                                     const std::string& volume) {
   std::map<std::string, const proto::Caller*> newest;
   for (const proto::Caller& caller : callers) {
-    if (caller.kind != kCandidateCaller || caller.volume != volume) continue;
     if (caller.idle_ms >= kCandidateSilentAfterMs) continue;
+    if (caller.kind == kCandidateCaller ? caller.volume != volume : !StandInOf(caller, volume))
+      continue;
     const proto::Caller*& known = newest[caller.name];
     if (known == nullptr || caller.idle_ms < known->idle_ms) known = &caller;
   }
   std::vector<Candidate> candidates;
   for (const auto& [name, caller] : newest) {
-    if (auto candidate = DecodeCandidate(*caller)) candidates.push_back(*std::move(candidate));
+    auto candidate =
+        caller->kind == kCandidateCaller ? DecodeCandidate(*caller) : StandInOf(*caller, volume);
+    if (candidate) candidates.push_back(*std::move(candidate));
   }
   return candidates;
 }
@@ -168,12 +173,12 @@ bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generati
 }
 
 std::string EnableCandidateCommand(const std::string& engine, const std::string& volume) {
-  return Command({"init", "--serve", absl::StrCat(engine, ":", volume)}) +
-         ", then join each host with its new bundle";
+  const std::string init = Command({"init", "--serve", absl::StrCat(engine, ":", volume)});
+  return init.starts_with("hexad") ? init + ", then join each host with its new bundle" : init;
 }
 
 std::string CandidateLogCommand(const std::string& host, const std::string& volume) {
-  return absl::StrCat("on ", host, ": journalctl -u ", Quoted("hexad-server@" + volume));
+  return LogCommandOn(host, "hexad-*@" + volume);
 }
 
 }  // namespace hexad::control

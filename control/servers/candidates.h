@@ -15,6 +15,7 @@
 namespace hexad::control {
 
 inline constexpr char kCandidateCaller[] = "server";
+inline constexpr uint64_t kCandidateSilentAfterMs = 3'500;  // it calls the nodes each second
 
 // From kStarting on, the candidate's mount has the volume.
 enum class CandidatePhase {
@@ -62,6 +63,7 @@ struct Candidate {
   std::string notice = {};  // about its running server, or about why it could not take over
   std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
   std::optional<HostFitness> fitness = {};         // nothing: its release checks none
+  bool is_clone = false;                           // its host's clone manager runs it
 
   bool is_fit() const { return !fitness || !fitness->obstacle; }
   bool is_active() const { return phase >= CandidatePhase::kStarting; }
@@ -76,6 +78,7 @@ void AnnounceCandidate(const std::string& volume, const Candidate& candidate);
 std::optional<Candidate> DecodeCandidate(const proto::Caller& caller);
 
 // Those that were heard in the last seconds, sorted by name. Of a restarted one, the newer process.
+// A clone manager stands in for a candidate that it has not started.
 std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
                                     const std::string& volume);
 // The active one with the newest epoch, if that is at least `min_epoch`. Otherwise null: an older one

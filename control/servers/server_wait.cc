@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/callers.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -46,13 +47,16 @@ class ServerWaitProgress {
 
 }  // namespace
 
+// A lost host costs the whole timeout, so the first one is short.
+absl::StatusOr<std::vector<proto::Caller>> ListReporters(const Cluster& cluster) {
+  auto callers = ListCallers(cluster, kListCandidatesTimeout);
+  return callers.ok() ? std::move(callers) : ListCallers(cluster, 10 * kListCandidatesTimeout);
+}
+
 absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
                                                       const std::string& volume) {
-  // A lost host costs the whole timeout, so the first one is short.
-  auto callers = ListCallers(cluster, kListCandidatesTimeout);
-  if (!callers.ok()) callers = ListCallers(cluster, 10 * kListCandidatesTimeout);
-  if (!callers.ok()) return callers.status();
-  return CandidatesOf(*callers, volume);
+  ASSIGN_OR_RETURN(const auto callers, ListReporters(cluster));
+  return CandidatesOf(callers, volume);
 }
 
 absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates, Millis waited) {
@@ -79,12 +83,14 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
   if (may_pause && IsPausedOnHosts(candidates, goal_.generation)) return true;
   const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
   if (candidates.empty()) {
-    if (waited - had_candidate_ < kNoCandidateTimeout) return false;
+    const Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
+    if (waited - had_candidate_ < limit) return false;
     return Failed(absl::StatusCode::kNotFound,
                   {what, "its settings are saved, but no host runs hexad serve for it",
                    EnableCandidateCommand(goal_.engine, goal_.volume)});
   }
-  if (std::ranges::all_of(candidates, [&](const Candidate& one) {
+  const bool all_report = candidates.size() >= goal_.candidates || waited >= kNoCandidateTimeout;
+  if (all_report && std::ranges::all_of(candidates, [&](const Candidate& one) {
         return is_current(one) && !one.failure.what.empty();
       })) {
     return Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);

@@ -14,6 +14,7 @@
 
 namespace hexad::control {
 
+absl::StatusOr<std::vector<proto::Caller>> ListReporters(const Cluster& cluster);
 absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
                                                       const std::string& volume);
 
@@ -24,6 +25,7 @@ struct StartGoal {
   size_t candidates = 0;   // how many are expected, if that is known
   std::string engine = {};
   EndpointSpec endpoint = {};
+  bool is_clone = false;  // its candidates have to be started first
 };
 
 // Decides when a start has succeeded or failed. No clock or I/O.

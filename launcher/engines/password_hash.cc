@@ -68,6 +68,13 @@ std::string ScrambleForMariadb(const std::string& password, const std::string& c
   return scramble;
 }
 
+std::string ClonePassword(const std::string& password, const std::string& volume,
+                          uint64_t clone_id) {
+  constexpr size_t kBytes = 24;
+  return absl::BytesToHexString(
+      HmacSha256(password, absl::StrCat("clone ", volume, " ", clone_id)).substr(0, kBytes));
+}
+
 std::string Sha256Of(const std::string& text) { return DigestOf(EVP_sha256(), text); }
 
 std::string SecureRandomBytes(size_t count) {

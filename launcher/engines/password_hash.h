@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace hexad::launcher {
@@ -17,6 +18,10 @@ std::string HashForRedis(const std::string& password);
 
 // A client's response to the challenge of mysql_native_password.
 std::string ScrambleForMariadb(const std::string& password, const std::string& challenge);
+
+// The superuser's on a clone. It does not reveal `password`, nor that of any other clone.
+std::string ClonePassword(const std::string& password, const std::string& volume,
+                          uint64_t clone_id);
 
 std::string Sha256Of(const std::string& text);
 std::string SecureRandomBytes(size_t count);

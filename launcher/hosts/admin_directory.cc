@@ -179,9 +179,14 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
     if (!issued.ok()) return issued.status();
     AddCertificate(proto::tls::NameOf(role), *issued, files);
   }
-  return EncodeBundle(
-      {deployment.id, deployment.serial, host.name, {}, deployment.lineage, host.renamed_from},
-      std::move(files));
+  return EncodeBundle({deployment.id,
+                       deployment.serial,
+                       host.name,
+                       {},
+                       deployment.lineage,
+                       host.renamed_from,
+                       deployment.Clones()},
+                      std::move(files));
 }
 
 // libpq's password file. It names each host, so that the password goes to no other.

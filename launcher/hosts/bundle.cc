@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 #include "quorum/base/checksum.h"
 
 namespace hexad::launcher {
@@ -62,6 +63,8 @@ absl::StatusOr<Manifest> ManifestFromJson(const nlohmann::json& from) {
     manifest.lineage.push_back(HexValue(id));
   }
   manifest.renamed_from = from.value("renamed_from", "");
+  if (from.contains("clones"))
+    control::ClonePolicyFields(control::JsonValue(&from["clones"], "clones"), manifest.clones);
   return manifest;
 }
 
@@ -87,6 +90,7 @@ std::set<std::string> Manifest::Units() const {
   std::set<std::string> units;
   for (const auto& [path, checksum] : checksums) units.insert(UnitOfFile(path));
   if (checksums.contains("env/server")) units.insert("hexad-runner");  // it shares that file
+  if (!clones.origins.empty()) units.insert("hexad-clones");
   units.erase("");
   return units;
 }
@@ -100,6 +104,8 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
   for (const auto& [path, contents] : files) out["files"][path] = HexText(Checksum(contents));
   for (const uint64_t id : manifest.lineage) out["lineage"].push_back(HexText(id));
   if (!manifest.renamed_from.empty()) out["renamed_from"] = manifest.renamed_from;
+  out["clones"] =
+      nlohmann::json::parse(control::WriteJson(manifest.clones, control::ClonePolicyFields));
   files[kManifestFile] = out.dump(2) + "\n";
   return WriteTar(files);
 }
@@ -107,7 +113,7 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
 absl::StatusOr<Manifest> DecodeManifest(const std::string& text) {
   try {
     return ManifestFromJson(nlohmann::json::parse(text));
-  } catch (const nlohmann::json::exception& error) {
+  } catch (const std::exception& error) {
     return absl::InvalidArgumentError(
         absl::StrCat(kManifestFile, " is damaged: ", absl::CHexEscape(error.what())));
   }

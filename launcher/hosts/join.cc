@@ -206,11 +206,12 @@ JoinResult PlanJoin(const Bundle& bundle, const std::optional<Manifest>& before,
     if (now.ok()) result.to_restart.insert(UnitOfFile(path));
     if (!now.ok() || path != "env/server") continue;
     for (const std::string& unit : result.units) {
-      if (unit.starts_with("hexad-server@") || unit == "hexad-runner") {
+      if (unit.starts_with("hexad-server@") || unit == "hexad-runner" || unit == "hexad-clones") {
         result.to_restart.insert(unit);
       }
     }
   }
+  if (result.to_restart.contains("hexad-clones")) result.to_restart.insert("hexad-clone@*");
   result.to_restart.erase("");
   if (before) result.disabled = before->Units();
   std::erase_if(result.disabled, [&](const auto& unit) { return result.units.contains(unit); });

@@ -241,6 +241,22 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
   return absl::OkStatus();
 }
 
+absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
+  const std::string what = "--clone-ports is invalid";
+  const char* example = "--clone-ports 7700-7999";
+  const size_t dash = text.find('-');
+  control::PortRange& ports = deployment.clone_ports;
+  if (dash == std::string::npos || !absl::SimpleAtoi(text.substr(0, dash), &ports.first) ||
+      !absl::SimpleAtoi(text.substr(dash + 1), &ports.last) || !ports.IsValid()) {
+    return control::WrongUsage({what, "it must be FIRST-LAST, within 1024 to 65535", example});
+  }
+  for (int port = ports.first; port <= ports.last; ++port) {
+    if (IsPortInUse(port, Deployment()))
+      return control::WrongUsage({what, absl::StrCat("Hexad itself uses port ", port), example});
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<HostsPlan> PlanNodes(const InitRequest& request, const ClusterRecord* before) {
   if (!request.hosts && before != nullptr) return HostsPlan{*before};
   if (!request.hosts) {
@@ -304,6 +320,7 @@ absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRec
   ClusterRecord& record = plan->record;
   if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
   if (request.rename) RETURN_IF_ERROR(RenameHosts(*request.rename, *plan));
+  if (request.clone_ports) RETURN_IF_ERROR(SetClonePorts(*request.clone_ports, record.deployment));
   if (request.server_names) {
     ASSIGN_OR_RETURN(record.deployment.server_names, ParseServerNames(*request.server_names));
   }

@@ -31,6 +31,7 @@ struct InitRequest {
   std::optional<bool> three_copies = {};
   std::optional<std::string> server_names = {};
   std::optional<std::string> rename = {};  // hosts that keep their disks
+  std::optional<std::string> clone_ports = {};
 };
 
 struct HostsPlan {

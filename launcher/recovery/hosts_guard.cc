@@ -9,6 +9,7 @@
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/callers.h"
+#include "control/servers/manager_report.h"
 
 namespace hexad::launcher {
 
@@ -25,19 +26,21 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
   const auto callers = control::ListCallers(cluster, kTimeout);
   if (!callers.ok()) return callers.status();
   for (const proto::Caller& caller : *callers) {
-    if (caller.connected || (!caller.volume.empty() && caller.idle_ms < kStoppedAfterMs)) {
+    const bool may_write = !caller.volume.empty() || caller.kind == control::kManagerCaller;
+    if (caller.connected || (may_write && caller.idle_ms < kStoppedAfterMs)) {
       running.insert(absl::StrCat("a ", caller.kind, " on ", caller.host));
     }
   }
   if (running.empty()) return absl::OkStatus();
-  std::string units = "hexad-compute hexad-runner";
+  std::string units = "hexad-compute hexad-runner hexad-clones";
   for (const HostedServer& server : local.record().deployment.servers) {
     absl::StrAppend(&units, " hexad-server@", server.volume);
   }
   return control::Refused({"writers must be stopped during a recovery",
                            "still running: " + absl::StrJoin(running, ", "),
                            absl::StrCat("on each host: systemctl disable --now ", units,
-                                        "; also stop any other server or mount, then wait 3 s")});
+                                        " && systemctl stop 'hexad-clone@*'; also stop any other "
+                                        "server or mount, then wait 3 s")});
 }
 
 absl::Status CheckHostNodesRun(const control::Plan& plan) {

@@ -37,10 +37,11 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
 struct RunningServer {
   std::string volume;
   control::ServerSpec spec = {};
-  std::string address = {};  // on hosts, of the active one
-  std::string connect = {};  // a command to paste
-  bool is_imported = false;  // it has its own accounts
-  std::string summary = {};  // on hosts: "PostgreSQL serves on h1; h2 and h3 stand by"
+  std::string address = {};        // on hosts, of the active one
+  std::string connect = {};        // a command to paste
+  bool is_imported = false;        // it has its own accounts
+  std::string summary = {};        // on hosts: "PostgreSQL serves on h1; h2 and h3 stand by"
+  std::string password_file = {};  // on hosts
 };
 
 // SiteCommands describes these. Serve also wakes a paused server.

@@ -37,6 +37,7 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent,
   const auto known = CurrentSpec(launcher, parent);
   if (!known.ok()) return absl::IsNotFound(known.status()) ? absl::OkStatus() : known.status();
   SavedServer server{.volume = clone, .spec = *known};
+  if (known->origin.empty() && known->port != 0) server.spec.origin = parent;
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   // With the parent's references, the clone refuses to start instead of dropping a password.
   const auto options =

@@ -20,7 +20,7 @@ class Systemd(DeploymentTest):
         """Changes when a unit restarts."""
         ids = {word for host in self.cluster.hosts.values()
                for word in host.systemctl("show", "--property=InvocationID", "--value", "hexad-*").split()}
-        self.assertEqual(len(ids), 15)
+        self.assertEqual(len(ids), 18)
         return ids
 
     def test_first_commands_of_the_guide(self):

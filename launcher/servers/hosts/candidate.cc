@@ -1,7 +1,6 @@
 #include "launcher/servers/hosts/candidate.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +14,7 @@
 #include "control/servers/candidates.h"
 #include "control/servers/cluster_file_watch.h"
 #include "launcher/machine/ports.h"
+#include "launcher/servers/clones/clone_link.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
 #include "launcher/servers/hosts/host_check.h"
@@ -27,7 +27,7 @@
 #include "launcher/servers/renewal.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
-#include "process/tls/program_tls.h"
+#include "process/status_macros.h"
 #include "servers/supervisor.h"
 
 namespace hexad::launcher {
@@ -53,11 +53,13 @@ std::string ReadAllServerSecrets(const CandidateOptions& options) {
 class HostSite final : public servers::ServerSite {
  public:
   HostSite(CandidateOptions options, LauncherOptions launcher, control::Connections nodes,
-           CandidateMetrics& metrics)
+           CandidateMetrics& metrics, CloneLink* clone)
       : options_(std::move(options)),
         launcher_(std::move(launcher)),
         nodes_(std::move(nodes)),
-        metrics_(metrics) {
+        metrics_(metrics),
+        clone_(clone) {
+    if (clone_ != nullptr) Warn("manager", clone_->TakeListeners(endpoint_.listeners()));
     Warn("signals", WatchMountExits());
   }
 
@@ -73,7 +75,10 @@ class HostSite final : public servers::ServerSite {
     Stage stage = Stage::kStandby;
   };
 
-  void Log(const std::string& line) const { launcher_.say("hexad serve: " + line); }
+  void Log(const std::string& line) const {
+    launcher_.say(
+        absl::StrCat("hexad serve", options_.is_clone ? " " + options_.volume : "", ": ", line));
+  }
   void Log(const control::Story& story) const {
     Log(absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why,
                      story.next.empty() ? "" : ".  Next: ", story.next));
@@ -113,7 +118,8 @@ class HostSite final : public servers::ServerSite {
          read->ok() ? *read
                     : control::Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
-    const control::ServerSpec latest = watch_.latest();
+    control::ServerSpec latest = watch_.latest();
+    if (clone_ != nullptr && knows_spec_) Warn("bundle", clone_->Admit(latest, run_.has_value()));
     if (latest == spec_) return;
     const bool keeps_server = latest.generation > spec_.generation && !control::IsHeld(latest) &&
                               latest.run_generation() == spec_.run_generation();
@@ -251,7 +257,7 @@ class HostSite final : public servers::ServerSite {
     if (severity == Severity::kRoutine) return Log(story.what);
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
-    metrics_.CountFailure();
+    failures_.Increment();
     if (severity == Severity::kFailedStart) endpoint_.NoteFailedStart();
     if (severity == Severity::kIncident) earlier_failure_until_ = {};
   }
@@ -313,11 +319,12 @@ class HostSite final : public servers::ServerSite {
     report_.failure = state.failure;
     report_.incident =
         MonotonicMillis() < earlier_failure_until_ ? earlier_failure_ : state.incident;
-    if (knows_spec_)
-      metrics_.Set(phase, report_.is_fit(), spec_, endpoint_.report(), endpoint_.state());
+    if (knows_spec_) metrics_.Set(options_.volume, report_, spec_, endpoint_.state());
     SendReport();
     if (run_ && MonotonicMillis() >= next_check_) CheckRun(*run_);
-    return endpoint_.delays_stop();
+    if (clone_ != nullptr && !run_ && endpoint_.SuspendIfUnused(MonotonicMillis()))
+      Warn("manager", clone_->Pause(spec_.generation, endpoint_.listeners()));
+    return endpoint_.delays_stop() || endpoint_.report().waiting > 0 || !watch_.last_read();
   }
 
   void SendReport() {
@@ -335,6 +342,8 @@ class HostSite final : public servers::ServerSite {
   const LauncherOptions launcher_;
   const control::Connections nodes_;
   CandidateMetrics& metrics_;
+  prometheus::Counter& failures_ = metrics_.Failures(options_.volume);
+  CloneLink* const clone_;  // null unless a clone manager runs this candidate
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
@@ -346,7 +355,7 @@ class HostSite final : public servers::ServerSite {
   bool knows_spec_ = false;
   uint64_t revision_ = 0;
   std::optional<MountRun> run_;
-  control::Candidate report_{.name = options_.advertise};
+  control::Candidate report_{.name = options_.advertise, .is_clone = options_.is_clone};
   std::string refreshed_for_;
   std::map<std::string, absl::Status> warned_;  // by topic
   control::Millis next_check_{};
@@ -355,71 +364,24 @@ class HostSite final : public servers::ServerSite {
   control::Millis held_until_{};
 };
 
-// Also makes the paths absolute, because the mount and the server run in other directories.
-absl::Status CheckCandidateOptions(CandidateOptions& options) {
-  constexpr size_t kMaxHostBytes = 253;
-  const std::string help = "hexad serve --help";
-  std::string& host = options.advertise;
-  host = HostPort{host, 0}.BareHost();
-  const auto is_legal = [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':';
-  };
-  if (host.empty() || host.size() > kMaxHostBytes || host.front() == '-' ||
-      !std::ranges::all_of(host, is_legal)) {
-    return control::WrongUsage({"--advertise is not a host name or IP address", "", help});
-  }
-  const auto metrics = topology::ParseListenAddress(options.metrics);
-  if (!options.metrics.empty() && (!metrics || metrics->port + kMountMetricsOffset > UINT16_MAX)) {
-    return control::WrongUsage({"--metrics is not HOST:PORT",
-                                absl::StrCat("the mount also needs PORT + ", kMountMetricsOffset),
-                                help});
-  }
-  if (!options.listen.empty() && !topology::ParseListenAddress(options.listen)) {
-    return control::WrongUsage({"--listen is not HOST:PORT", "", help});
-  }
-  // Without secrets the server would have no password.
-  if (options.secrets_dir.empty() || options.state_dir.empty()) {
-    return control::WrongUsage({"--secrets and --state-dir must name directories", "", help});
-  }
-  std::error_code error;
-  for (std::string* path :
-       {&options.topology, &options.tls_dir, &options.secrets_dir, &options.state_dir}) {
-    if (!path->empty() && !error) *path = std::filesystem::absolute(*path, error);
-  }
-  if (!error && std::filesystem::create_directories(options.state_dir, error)) {
-    std::filesystem::permissions(options.state_dir, std::filesystem::perms::owner_all, error);
-  }
-  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + options.state_dir);
-  options.state_dir =
-      std::filesystem::canonical(options.state_dir, error);  // as the mount table has it
-  return absl::ErrnoToStatus(error.value(), "cannot resolve --state-dir");
-}
-
 }  // namespace
 
 absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launcher) {
-  if (absl::Status usable = CheckCandidateOptions(options); !usable.ok()) return usable;
-  // This process serves no gRPC.
-  const auto tls =
-      hexad::process::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0");
-  if (!tls.ok()) return tls.status();
-  auto listed = topology::LoadTopology(options.topology);
-  if (!listed.ok()) return listed.status();
-  control::ClusterSpec cluster;
-  cluster.source = options.topology;
-  cluster.topology = *std::move(listed);
-  cluster.topology.tls_dir = options.tls_dir;
-  FileLock lock(options.state_dir + "/serve.lock");
-  const auto locked = lock.TryAcquire();
-  if (!locked.ok()) return locked.status();
-  if (!*locked) {
-    return control::Refused(
-        {"another hexad serve uses " + options.state_dir, "", "give each one its own --state-dir"});
+  std::optional<CloneLink> clone;
+  if (options.is_clone) options.state_dir = CloneDirectory(options.state_dir, options.volume);
+  RETURN_IF_ERROR(CheckCandidateOptions(options));
+  ASSIGN_OR_RETURN(const HostProcess host, StartHostProcess(options));
+  if (options.is_clone) {
+    ASSIGN_OR_RETURN(clone, CloneLink::Open(options));
+    options.secrets_dir = clone->secrets_dir();
+    options.metrics.clear();  // its manager reports it
   }
-  auto metrics = CandidateMetrics::Start(options.metrics, options.volume);
+  auto metrics = CandidateMetrics::Start(options.metrics);
   if (!metrics.ok()) return metrics.status();
-  HostSite site(options, launcher, control::Connections(std::move(cluster)), **metrics);
-  return servers::Supervisor(site, options.check, MonotonicMillis).Run(launcher.interrupted);
+  HostSite site(options, launcher, host.nodes, **metrics, clone ? &*clone : nullptr);
+  return servers::Supervisor(site, options.check, MonotonicMillis).Run([&] {
+    return launcher.interrupted() || (clone && clone->is_finished());
+  });
 }
 
 }  // namespace hexad::launcher

@@ -3,63 +3,63 @@
 #include <utility>
 
 #include "launcher/servers/endpoint/endpoint_metrics.h"
-#include "metrics/metrics_server.h"
+#include "launcher/servers/supervisor_times.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 
-struct CandidateMetrics::Series {
-  using Gauges = prometheus::Family<prometheus::Gauge>;
-
-  std::unique_ptr<metrics::MetricsServer> server;
-  metrics::Labels labels;
-  Gauges& up = server->GaugeFamily("hexad_server_up", "1 if this host's database server responds");
-  Gauges& wanted =
-      server->GaugeFamily("hexad_server_wanted", "1 if the server should run on some host");
-  Gauges& standby =
-      server->GaugeFamily("hexad_server_standby", "1 if this host waits to take over");
-  Gauges& unfit =
-      server->GaugeFamily("hexad_server_unfit", "1 if this host could not start the server");
-  prometheus::Counter& failures = server->Counter(
-      "hexad_server_failures_total", "Failed starts, crashes and hangs on this host", labels);
-};
-
 absl::StatusOr<std::unique_ptr<CandidateMetrics>> CandidateMetrics::Start(
-    const std::string& address, const std::string& volume) {
-  auto server = metrics::MetricsServer::Start(address);
-  if (!server.ok()) return server.status();
-  auto series = std::make_unique<Series>(Series{*std::move(server), {{"volume", volume}}});
-  return std::unique_ptr<CandidateMetrics>(new CandidateMetrics(std::move(series)));
+    const std::string& address) {
+  ASSIGN_OR_RETURN(auto server, metrics::MetricsServer::Start(address));
+  return std::make_unique<CandidateMetrics>(std::move(server));
 }
 
-CandidateMetrics::CandidateMetrics(std::unique_ptr<Series> series) : series_(std::move(series)) {
-  series_->server->OnScrape([this] {
-    metrics::MetricsServer::Families families;
-    const absl::MutexLock lock(&mutex_);
-    if (endpoint_) AddEndpointMetrics(series_->labels.at("volume"), *endpoint_, families);
-    return families;
-  });
+CandidateMetrics::CandidateMetrics(std::unique_ptr<metrics::MetricsServer> server)
+    : server_(std::move(server)) {
+  server_->OnScrape([this] { return Collect(); });
 }
 
-CandidateMetrics::~CandidateMetrics() { series_->server->StopRefreshing(); }
-
-void CandidateMetrics::Set(control::CandidatePhase phase, bool is_fit,
-                           const control::ServerSpec& spec,
-                           const control::CandidateEndpoint& report,
-                           std::optional<endpoint::EndpointState> state) {
-  const bool is_paused = !spec.stopped && spec.endpoint.pause_after_ms > 0 &&
-                         phase < control::CandidatePhase::kStarting && report.upstream_epoch == 0 &&
-                         !report.wants_server;
-  const bool wanted = !spec.stopped && !is_paused;
-  series_->up.Add(series_->labels).Set(phase == control::CandidatePhase::kServing ? 1 : 0);
-  series_->standby.Add(series_->labels)
-      .Set(phase == control::CandidatePhase::kStandby && is_fit ? 1 : 0);
-  series_->unfit.Add(series_->labels).Set(is_fit ? 0 : 1);
-  series_->wanted.Add(series_->labels).Set(wanted ? 1 : 0);
-  if (state && is_paused) state->activity = endpoint::Activity::kPaused;
+metrics::MetricsServer::Families CandidateMetrics::Collect() {
+  metrics::MetricsServer::Families families;
   const absl::MutexLock lock(&mutex_);
-  endpoint_ = std::move(state);
+  for (const auto& [name, volume] : volumes_) {
+    if (MonotonicMillis() >= volume.shown_until) continue;
+    const auto add = [&](const char* metric, const char* help, bool value) {
+      AddSample(metric, help, {{"volume", name}}, value ? 1 : 0, families);
+    };
+    const control::Candidate& own = volume.own;
+    add("hexad_server_up", "1 if this host's database server responds",
+        own.phase == control::CandidatePhase::kServing);
+    add("hexad_server_wanted", "1 if the server should run on some host", volume.is_wanted);
+    add("hexad_server_standby", "1 if this host waits to take over",
+        own.phase == control::CandidatePhase::kStandby && own.is_fit());
+    add("hexad_server_unfit", "1 if this host could not start the server", !own.is_fit());
+    if (volume.endpoint) AddEndpointMetrics(name, *volume.endpoint, families);
+  }
+  return families;
 }
 
-void CandidateMetrics::CountFailure() { series_->failures.Increment(); }
+void CandidateMetrics::Set(const std::string& volume, const control::Candidate& own,
+                           const control::ServerSpec& spec,
+                           const std::optional<endpoint::EndpointState>& state) {
+  const bool is_paused = spec.endpoint.pause_after_ms > 0 && !own.is_active() &&
+                         own.phase != control::CandidatePhase::kFailed && own.endpoint &&
+                         own.endpoint->upstream_epoch == 0 && !own.endpoint->wants_server;
+  const absl::MutexLock lock(&mutex_);
+  Volume& shown = volumes_[volume] = {own, !spec.stopped && !is_paused, state};
+  if (shown.endpoint && is_paused) shown.endpoint->activity = endpoint::Activity::kPaused;
+}
+
+void CandidateMetrics::Retire(const std::string& volume) {
+  const control::Millis now = MonotonicMillis();
+  const absl::MutexLock lock(&mutex_);
+  std::erase_if(volumes_, [now](const auto& one) { return now >= one.second.shown_until; });
+  volumes_[volume] = {.shown_until = now + std::chrono::minutes(10)};
+}
+
+prometheus::Counter& CandidateMetrics::Failures(const std::string& volume) {
+  return server_->Counter("hexad_server_failures_total",
+                          "Failed starts, crashes and hangs on this host", {{"volume", volume}});
+}
 
 }  // namespace hexad::launcher

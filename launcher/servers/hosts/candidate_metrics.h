@@ -1,6 +1,8 @@
-// The Prometheus metrics of a candidate (docs/reference/json-metrics.md).
+// The Prometheus metrics of a candidate, or of a host's clones (docs/reference/json-metrics.md).
+// Thread-safe.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,29 +11,40 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/endpoint/core/router.h"
+#include "control/base/wait.h"
 #include "control/servers/candidates.h"
+#include "metrics/metrics_server.h"
 
 namespace hexad::launcher {
 
 class CandidateMetrics {
  public:
   // An empty address serves nothing.
-  static absl::StatusOr<std::unique_ptr<CandidateMetrics>> Start(const std::string& address,
-                                                                 const std::string& volume);
-  ~CandidateMetrics();
+  static absl::StatusOr<std::unique_ptr<CandidateMetrics>> Start(const std::string& address);
+  explicit CandidateMetrics(std::unique_ptr<metrics::MetricsServer> server);
+  ~CandidateMetrics() { server_->StopRefreshing(); }
 
-  // The gauges are absent until the first call.
-  void Set(control::CandidatePhase phase, bool is_fit, const control::ServerSpec& spec,
-           const control::CandidateEndpoint& report, std::optional<endpoint::EndpointState> state);
-  void CountFailure();
+  // A volume's gauges are absent until the first call.
+  void Set(const std::string& volume, const control::Candidate& own,
+           const control::ServerSpec& spec,
+           const std::optional<endpoint::EndpointState>& state = {});
+  // It shows as stopped for some scrapes, because HexadServerDown goes by the last value.
+  void Retire(const std::string& volume);
+  prometheus::Counter& Failures(const std::string& volume);
 
  private:
-  struct Series;
-  explicit CandidateMetrics(std::unique_ptr<Series> series);
+  struct Volume {
+    control::Candidate own = {};
+    bool is_wanted = false;
+    std::optional<endpoint::EndpointState> endpoint = {};
+    control::Millis shown_until = control::Millis::max();
+  };
+
+  metrics::MetricsServer::Families Collect();
 
   absl::Mutex mutex_;
-  std::optional<endpoint::EndpointState> endpoint_ ABSL_GUARDED_BY(mutex_);
-  const std::unique_ptr<Series> series_;
+  std::map<std::string, Volume> volumes_ ABSL_GUARDED_BY(mutex_);
+  const std::unique_ptr<metrics::MetricsServer> server_;
 };
 
 }  // namespace hexad::launcher

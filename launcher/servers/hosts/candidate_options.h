@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "control/connections.h"
+#include "launcher/servers/file_lock.h"
 #include "process/cache_settings.h"
 #include "servers/start_check.h"
 
@@ -22,6 +24,22 @@ struct CandidateOptions {
   std::string metrics = {};      // HOST:PORT; empty: none
   servers::StartCheck::Function check = {};
   process::CacheSettings cache = {};  // the server's own sizes override these
+  bool is_clone = false;              // the other options are those of its clone manager
 };
+
+// Also makes the paths absolute, because the mount and the server run in other directories.
+absl::Status CheckCandidateOptions(CandidateOptions& options);
+
+inline FileLock ServeLock(const std::string& state_dir) {
+  return FileLock(state_dir + "/serve.lock");
+}
+
+struct HostProcess {
+  control::Connections nodes;
+  FileLock lock;  // ServeLock
+};
+
+// Loads the certificate and the cluster file, and locks the state directory.
+absl::StatusOr<HostProcess> StartHostProcess(const CandidateOptions& options);
 
 }  // namespace hexad::launcher

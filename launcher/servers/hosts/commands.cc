@@ -14,9 +14,10 @@
 #include "control/servers/switchover.h"
 #include "control/time_travel.h"
 #include "control/volume_view.h"
+#include "launcher/servers/clones/client_files.h"
 #include "launcher/servers/hosts/host_spec.h"
+#include "launcher/servers/hosts/registration.h"
 #include "launcher/servers/server_process.h"
-#include "launcher/volumes.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -25,20 +26,6 @@ namespace {
 using control::Candidate;
 using control::ServerRegister;
 using control::ServerSpec;
-
-// The default spec, which is stopped, if the volume has no server.
-absl::StatusOr<ServerSpec> ReadSpecOrNone(const control::Cluster& cluster,
-                                          const std::string& volume) {
-  auto spec = ServerRegister(cluster, volume).Read();
-  return absl::IsNotFound(spec.status()) ? ServerSpec() : spec;
-}
-
-// Also the default spec if the register is damaged.
-absl::StatusOr<ServerSpec> ReadSpecToReplace(const control::Cluster& cluster,
-                                             const std::string& volume) {
-  auto spec = ReadSpecOrNone(cluster, volume);
-  return absl::IsDataLoss(spec.status()) ? ServerSpec() : spec;
-}
 
 absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std::string& engine,
                                       const std::string& volume) {
@@ -49,17 +36,10 @@ absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std
                           control::Command({"status"})});
 }
 
-// A new generation then ends their backoff.
-bool AreBackingOff(const std::vector<Candidate>& candidates) {
-  return std::ranges::none_of(candidates, &Candidate::is_active) &&
-         std::ranges::any_of(candidates,
-                             [](const Candidate& one) { return !one.failure.what.empty(); });
-}
-
 // REQUIRES: the first candidate serves, unless the server is paused.
-RunningServer DescribeServerOnHosts(const Launcher& launcher, const SavedServer& server,
-                                    const Engine& engine,
-                                    const std::vector<Candidate>& candidates) {
+absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
+                                                    const SavedServer& server, const Engine& engine,
+                                                    const std::vector<Candidate>& candidates) {
   RemoteServer remote{.hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
   std::vector<std::string> standbys;
   for (const Candidate& candidate : candidates) {
@@ -81,11 +61,15 @@ RunningServer DescribeServerOnHosts(const Launcher& launcher, const SavedServer&
   std::string summary = active.is_active() ? absl::StrCat(" serves on ", active.name, "; ", others)
                                            : " is paused; a connection to any host wakes it";
   if (active.is_active() && server.spec.endpoint.exists()) summary += "; any host takes clients";
-  return {.volume = server.volume,
-          .spec = server.spec,
-          .address = active.Address(server.spec.port),
-          .connect = engine.connect_tls(remote),
-          .summary = engine.title + summary};
+  if (server.spec.clone_id != 0) {
+    ASSIGN_OR_RETURN(remote.dir, WriteClientFiles(launcher.dir(), server));
+  }
+  return RunningServer{.volume = server.volume,
+                       .spec = server.spec,
+                       .address = active.Address(server.spec.port),
+                       .connect = engine.connect_tls(remote),
+                       .summary = engine.title + summary,
+                       .password_file = remote.dir + "/password"};
 }
 
 absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
@@ -116,43 +100,6 @@ bool BlamesSettings(const control::Cluster& cluster, const SavedServer& server,
          });
 }
 
-struct SpecChange {
-  ServerSpec before;
-  ServerSpec after;
-  bool has_new_settings = false;
-};
-
-absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerRequest& request) {
-  constexpr Duration kListTimeout = Duration::Seconds(3);
-  const control::Cluster cluster = launcher.cluster();
-  const auto nodes = cluster.ConnectNodes();
-  if (!nodes.ok()) return nodes.status();
-  const auto all = control::ListServerSpecs(*nodes, kListTimeout);
-  if (!all.ok()) return all.status();
-  auto before = ReadSpecOrNone(cluster, request.volume);
-  if (absl::IsDataLoss(before.status())) before = ServerSpec();  // this command repairs it
-  if (!before.ok()) return before.status();
-  auto after = PlanServerOnHosts(*before, request, *all);
-  if (!after.ok()) return after.status();
-  const auto engine = cluster.ConnectEngine();
-  if (!engine.ok()) return engine.status();
-  compute::CreateOptions pages;
-  pages.page_size = kServerPageSize;
-  if (absl::Status made = EnsureVolume(launcher, **engine, request.volume, pages); !made.ok())
-    return made;
-  const auto candidates = control::ListCandidates(cluster, request.volume);
-  if (!candidates.ok()) return candidates.status();
-  if (absl::Status known = CheckHostsKnowSettings(*after, *candidates); !known.ok()) return known;
-  const bool differs = *after != *before;
-  const bool restarts = request.restart || AreBackingOff(*candidates) || control::IsHeld(*before);
-  if (differs && !restarts) SkipRestartIfPossible(*before, *after);
-  if (differs || restarts) {
-    after = ServerRegister(cluster, request.volume).Advance(*after);
-  }
-  if (!after.ok()) return after.status();
-  return SpecChange{*std::move(before), *std::move(after), differs};
-}
-
 absl::StatusOr<RunningServer> AwaitServerOnHosts(Launcher& launcher, const SavedServer& server,
                                                  size_t expected) {
   const auto engine = EngineOf(server);
@@ -162,7 +109,8 @@ absl::StatusOr<RunningServer> AwaitServerOnHosts(Launcher& launcher, const Saved
                                                  .generation = server.spec.generation,
                                                  .candidates = expected,
                                                  .engine = server.spec.engine,
-                                                 .endpoint = server.spec.endpoint});
+                                                 .endpoint = server.spec.endpoint,
+                                                 .is_clone = server.spec.clone_id != 0});
   if (!candidates.ok()) return candidates.status();
   return DescribeServerOnHosts(launcher, server, **engine, *candidates);
 }
@@ -250,7 +198,8 @@ absl::StatusOr<std::vector<Candidate>> AwaitSuccessor(const control::Cluster& cl
                                          .generation = server.spec.generation,
                                          .min_epoch = view->state().epoch_number(),
                                          .engine = server.spec.engine,
-                                         .endpoint = server.spec.endpoint});
+                                         .endpoint = server.spec.endpoint,
+                                         .is_clone = server.spec.clone_id != 0});
 }
 
 }  // namespace
@@ -288,7 +237,7 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
   const auto change = RegisterServer(launcher, request);
   if (!change.ok()) return change.status();
   const SavedServer wanted{.volume = request.volume, .spec = change->after};
-  auto server = AwaitServerOnHosts(launcher, wanted, 0);
+  auto server = AwaitServerOnHosts(launcher, wanted, change->managers);
   if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
     const absl::Status undone =
         RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
@@ -330,6 +279,7 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
   spec.engine = engine->name;
   spec.stopped = true;
   spec.options = settings.spec.options;
+  if (old.port == 0) spec.origin = settings.spec.origin;
   std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
   if (spec != old)
     RETURN_IF_ERROR(ServerRegister(launcher.cluster(), settings.volume).Advance(spec).status());
@@ -338,6 +288,7 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
 
 absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) {
   const control::Cluster cluster = launcher.cluster();
+  RETURN_IF_ERROR(RemoveClientFiles(launcher.dir(), volume));
   ServerRegister source(cluster, volume);
   if (absl::IsNotFound(source.Read().status())) return absl::OkStatus();
   if (absl::Status removed = source.Remove(); !removed.ok()) return removed;

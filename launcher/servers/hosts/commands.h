@@ -1,5 +1,5 @@
 // The commands of servers.h for a cluster on hosts. Each changes the server's register, and waits for
-// the candidates. They store nothing in the administrator's directory.
+// the candidates.
 #pragma once
 
 #include <string>

@@ -1,6 +1,7 @@
 #include "launcher/servers/hosts/host_endpoint.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -78,9 +79,11 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
   }
   if (!watch_) watch_.emplace(nodes_, options_.volume);
   const std::string host = PublicListenHost(options_);
+  const auto listen = std::bind_front(&servers::Listeners::Open, &listeners_);
   if (const int port = EndpointPortOf(spec); report_.port != port) {
     report_.port = 0;
-    const auto listens = endpoint_->Listen(endpoint::Route::kWriter, absl::StrCat(host, ":", port));
+    const auto listens =
+        endpoint_->Listen(endpoint::Route::kWriter, absl::StrCat(host, ":", port), listen);
     if (!listens.ok()) {
       endpoint_->StopListening(endpoint::Route::kWriter);
       return control::Failed(
@@ -99,16 +102,19 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
                                         .recipe_dir = {},
                                         .secrets_dir = options_.secrets_dir},
                             .directory = options_.state_dir,
-                            .log = options_.state_dir + "/pool.log"});
+                            .log = options_.state_dir + "/pool.log",
+                            .listen = listen});
 }
 
 void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
                         control::Millis now) {
   if (spec.stopped || !spec.endpoint.exists()) {
     if (endpoint_ || !listen_error_.ok()) Close();
+    if (spec.generation > 0) listeners_.KeepOnly({});
     return;
   }
   if (!own.is_exiting) listen_error_ = Open(spec);
+  listeners_.KeepOnly(spec.PublicPorts());
   if (!endpoint_ || !watch_) return;
   if (has_pool_) pool_log_.Relay();
   auto peers = watch_->latest();
@@ -130,8 +136,27 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   may_run_ = own.has_volume ? !is_pausing : decision.may_start;
   pools_.Step(endpoint_->state(), now);
   Report(decision, spec.endpoint.pause_after_ms > 0);
+  if (may_run_ || own.has_volume || state.clients > 0 || !report_.has_served || !problem().ok() ||
+      control::ActiveCandidateOf(heard) != nullptr) {
+    used_at_ = now;
+  }
   watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
                                        state.clients > 0));
+}
+
+void HostEndpoint::StopAccepting() {
+  pools_ = {};
+  report_.port = 0;
+  if (!endpoint_) return;
+  endpoint_->StopListening(endpoint::Route::kWriter);
+  endpoint_->StopListening(endpoint::Route::kReader);
+}
+
+bool HostEndpoint::SuspendIfUnused(control::Millis now) {
+  if (!endpoint_ || now - used_at_ < kPeerNoticeTimeout || pools_.state().is_running) return false;
+  used_at_ = now;
+  StopAccepting();
+  return endpoint_->state().clients == 0;
 }
 
 bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers,
@@ -159,8 +184,8 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
   delays_stop_ =
       endpoint_->state().writer_sessions > 0 && now - *drain_began_ < DrainTimeout(has_pool_);
   if (own.is_exiting && !delays_stop_) {  // so that its clients try another host
-    pools_ = {};
-    endpoint_->StopListening(endpoint::Route::kWriter);
+    StopAccepting();
+    listeners_.KeepOnly({});
   }
   return false;
 }

@@ -14,6 +14,7 @@
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/pool/pools.h"
+#include "servers/listeners.h"
 
 namespace hexad::launcher {
 
@@ -34,6 +35,10 @@ class HostEndpoint {
   // Call it at every step of the candidate's loop.
   void Step(const control::ServerSpec& spec, const OwnServer& own, control::Millis now);
   void NoteFailedStart() { router_.NoteFailedStart(); }
+  servers::Listeners& listeners() { return listeners_; }
+  // Whether the server has been paused for a while, and no client is connected. If so, new clients
+  // wait in listeners() until the next step.
+  bool SuspendIfUnused(control::Millis now);
 
   // As of the last step.
   bool may_run() const { return may_run_; }          // false while the server pauses or is paused
@@ -47,6 +52,7 @@ class HostEndpoint {
  private:
   void Close();
   absl::Status Open(const control::ServerSpec& spec);
+  void StopAccepting();
   // Returns whether our server still gets new clients.
   bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
                 control::Millis now);
@@ -58,6 +64,7 @@ class HostEndpoint {
   const CandidateOptions options_;
   const control::Connections nodes_;
   LogRelay pool_log_;
+  servers::Listeners listeners_;
   std::unique_ptr<endpoint::Forwarder> forwarder_;
   std::optional<endpoint::Endpoint> endpoint_;
   Pools pools_;
@@ -71,6 +78,7 @@ class HostEndpoint {
   control::Millis route_retry_at_{};
   std::optional<control::Millis> stop_began_;
   std::optional<control::Millis> drain_began_;
+  control::Millis used_at_{};
   uint64_t wakes_ = 0;
   bool may_run_ = true;
   bool delays_stop_ = false;

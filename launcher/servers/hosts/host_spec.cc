@@ -10,21 +10,10 @@
 #include "absl/strings/str_replace.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/servers/server_process.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
-
-// Debian's own servers hold the usual ports.
-int FirstPortOnHosts(const std::string& engine) {
-  if (engine == "mariadb") return 7306;
-  return engine == "redis" ? 7379 : 7432;
-}
-
-constexpr int kFirstInternalPortOnHosts = 7600;
-
-bool HasInternalPort(const control::ServerSpec& spec, int port) {
-  return spec.endpoint.server_port == port || spec.endpoint.pooled_port == port;
-}
 
 // In lower case, without spaces and quotes. Every engine's line begins with the name.
 std::string FoldedOptionValue(const ServerOption& option) {
@@ -69,7 +58,7 @@ absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::
 
 absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
-    const std::map<std::string, control::ServerSpec>& all) {
+    const std::map<std::string, control::ServerSpec>& all, const ClonePorts& clones) {
   auto started = SpecToStart(old, request);
   if (!started.ok()) return started;
   control::ServerSpec spec = *std::move(started);
@@ -79,34 +68,18 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
   if (!options.ok()) return options.status();
   if (absl::Status safe = CheckOptionsArePublic(**engine, *options); !safe.ok()) return safe;
   spec.options = *std::move(options);
-
-  const auto owner_of = [&](int port) {
-    return std::ranges::find_if(all, [&](const auto& other) {
-      return other.first != request.volume &&
-             (other.second.port == port || HasInternalPort(other.second, port));
-    });
-  };
-  spec.port = request.port.value_or(old.port);
-  if (spec.port == 0) {
-    spec.port = FirstPortOnHosts(spec.engine);
-    while (owner_of(spec.port) != all.end()) ++spec.port;
-  } else if (const auto owner = owner_of(spec.port); owner != all.end() && !owner->second.stopped) {
-    return control::Failed(
-        absl::StatusCode::kFailedPrecondition,
-        {absl::StrCat("port ", spec.port, " belongs to the server of volume ", owner->first), "",
-         "choose another one: " +
-             control::Command({spec.engine, request.volume, "--port", "PORT"})});
+  const bool is_clone = spec.clone_id != 0;
+  const auto others = std::ranges::count_if(all, [&request](const auto& one) {
+    return one.first != request.volume && one.second.clone_id != 0 && !one.second.stopped;
+  });
+  if (is_clone && std::cmp_greater_equal(others, control::kMaxServedClones)) {
+    return control::Refused(
+        {"cannot serve volume " + request.volume,
+         absl::StrCat("the hosts serve ", others, " clones, which is the limit"),
+         control::Command({spec.engine, "CLONE", "--stop"})});
   }
-  control::EndpointSpec& endpoint = spec.endpoint;
-  for (const auto& [port, is_needed] : {std::pair(&endpoint.server_port, endpoint.exists()),
-                                        std::pair(&endpoint.pooled_port, endpoint.pool)}) {
-    if (*port == spec.port) *port = 0;
-    for (int next = kFirstInternalPortOnHosts; is_needed && *port == 0; ++next) {
-      if (next != spec.port && !HasInternalPort(spec, next) && owner_of(next) == all.end()) {
-        *port = next;
-      }
-    }
-  }
+  spec.port = request.port.value_or(is_clone && !clones.range.Contains(old.port) ? 0 : old.port);
+  RETURN_IF_ERROR(AssignHostPorts(request.volume, spec, all, clones));
   return spec;
 }
 

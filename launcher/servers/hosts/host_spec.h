@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "control/server_register.h"
 #include "control/servers/candidates.h"
+#include "launcher/servers/hosts/host_ports.h"
 #include "launcher/servers/servers.h"
 
 namespace hexad::launcher {
@@ -16,7 +17,7 @@ namespace hexad::launcher {
 // volume. Refuses a port of another server, and options that hold credentials.
 absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
-    const std::map<std::string, control::ServerSpec>& all);
+    const std::map<std::string, control::ServerSpec>& all, const ClonePorts& clones = {});
 
 // Returns a warning for each option that it removes, except for references to secrets.
 std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std::string>& words);

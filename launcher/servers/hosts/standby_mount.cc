@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/sockets.h"
 #include "launcher/machine/ports.h"
 
 namespace hexad::launcher {
@@ -22,9 +23,15 @@ std::optional<std::string> AdvertisedLoopback(const CandidateOptions& options) {
   return is_loopback ? std::optional(host) : std::nullopt;
 }
 
-std::string MountListenAddress(const CandidateOptions& options) {
-  if (!options.listen.empty()) return options.listen;
-  return AdvertisedLoopback(options).value_or("0.0.0.0") + ":0";  // gRPC's wildcard includes IPv6
+std::string MountListenAddress(const CandidateOptions& options, const control::ServerSpec& spec) {
+  // gRPC's wildcard includes IPv6.
+  std::string address = options.listen.empty()
+                            ? AdvertisedLoopback(options).value_or("0.0.0.0") + ":0"
+                            : options.listen;
+  if (!options.is_clone) return address;
+  address.resize(address.rfind(':') + 1);
+  const std::string assigned = absl::StrCat(address, spec.mount_port);
+  return endpoint::ListenAt(assigned).ok() ? assigned : address + "0";
 }
 
 // A port that is taken must not keep the server down.
@@ -49,7 +56,6 @@ std::vector<std::string> StandbyMountCommand(const CandidateOptions& options, co
   };
   add("--topology", options.topology);
   add("--tls", options.tls_dir);
-  add("--listen", MountListenAddress(options));
   add("--advertise", is_ipv6 ? "[" + options.advertise + "]" : options.advertise);
   add("--metrics", MountMetricsAddress(options));
   add("--volume", options.volume);
@@ -99,6 +105,7 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   const auto script = CommandToServe(engine, serving);
   if (!script.ok()) return script.status();
   std::vector<std::string> command = StandbyMountCommand(options, engine, serving, bin_dir);
+  command.insert(command.end(), {"--listen", MountListenAddress(options, spec)});
   if (spec.use_reserve) command.emplace_back("--use-reserve");
   const process::CacheSettings sizes{spec.cache.memory,
                                      spec.cache.disk};  // a register names no path

@@ -78,7 +78,7 @@ absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
     std::filesystem::permissions(options.directory, std::filesystem::perms::owner_all, error);
   }
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + options.directory);
-  auto listener = endpoint::ListenAt(absl::StrCat(options.host, ":", options.port));
+  auto listener = options.listen(absl::StrCat(options.host, ":", options.port));
   if (!listener.ok()) {
     if (PortIsFree(options.port)) return listener.status();
     return control::Failed(
@@ -127,7 +127,9 @@ void Pool::SetPauseAfter(int64_t pause_after_ms) {
 
 PoolState Pool::state() const {
   const absl::MutexLock lock(&mutex_);
-  return MonotonicMillis() < problem_until_ ? state_ : PoolState{.waiting = state_.waiting};
+  PoolState state = state_;
+  if (MonotonicMillis() >= problem_until_) state.problem = absl::OkStatus();
+  return state;
 }
 
 void Pool::Run() {
@@ -137,7 +139,11 @@ void Pool::Run() {
     poll(ready.data(), may_launch ? 2 : 1, may_launch ? -1 : static_cast<int>(kSteadyTick.count()));
     eventfd_t wakes = 0;
     eventfd_read(wake_.fd(), &wakes);
-    if (const absl::MutexLock lock(&mutex_); is_stopping_) break;
+    {
+      const absl::MutexLock lock(&mutex_);
+      if (is_stopping_) break;
+      if (ready[1].revents != 0) state_.is_running = true;
+    }
     absl::Status status;
     if (ready[1].revents != 0) {
       status = Launch();
@@ -147,6 +153,7 @@ void Pool::Run() {
     if (process_) status = Watch(ProcessIdentity(*process_));
     if (!status.ok() && !process_) launch_at = MonotonicMillis() + kPoolRestartDelay;
     const absl::MutexLock lock(&mutex_);
+    state_.is_running = process_.has_value();
     if (!process_) state_.waiting = 0;
     if (status.ok()) continue;
     state_.problem = status;

@@ -32,6 +32,7 @@ absl::Status CheckPoolInstalled();
 struct PoolState {
   uint32_t waiting = 0;       // clients, for a server connection
   absl::Status problem = {};  // of the last few seconds
+  bool is_running = false;    // PgBouncer, which may have idle clients
 };
 
 class Pool {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "compute/endpoint/sockets.h"
 #include "control/base/wait.h"
 #include "launcher/engines/serve_script.h"
 
@@ -22,6 +23,7 @@ struct PoolOptions {
   Serving serving = {};
   std::string directory = {};  // private to this pool; created if needed
   std::string log = {};
+  endpoint::ListenFunction listen = endpoint::ListenAt;
 };
 
 // Idle server connections keep a server from pausing, so they are closed sooner then.

@@ -61,6 +61,7 @@ PoolState Pools::state() const {
     if (pool == nullptr) continue;
     const PoolState one = pool->state();
     both.waiting += one.waiting;
+    both.is_running = both.is_running || one.is_running;
     both.problem.Update(one.problem);
   }
   return both;

@@ -111,8 +111,8 @@ TEST_F(InitAndJoin, InstallsEachRolesCertificateWithItsModes) {
   const auto joined = Join("prod/h2.tar");
   umask(before);
   ASSERT_TRUE(joined.ok()) << joined.status();
-  EXPECT_THAT(joined->units, ElementsAre("hexad-compute", "hexad-node@n3", "hexad-node@n4",
-                                         "hexad-runner", "hexad-server@postgres"));
+  EXPECT_THAT(joined->units, ElementsAre("hexad-clones", "hexad-compute", "hexad-node@n3",
+                                         "hexad-node@n4", "hexad-runner", "hexad-server@postgres"));
   for (const std::string role : {"node", "compute", "writer"}) {
     EXPECT_EQ(proto::tls::NameOf(proto::tls::ReadIdentity(Path("etc/hexad/" + role)).value().role),
               role);
@@ -162,7 +162,7 @@ TEST_F(InitAndJoin, NamesTheUnitsThatChangeOrGo) {
   Init({.hosts = "h1,h4,fd00::3", .no_serve = {"postgres"}, .repair_after_ms = 90'000});
   EXPECT_FALSE(fs::exists(Path("prod/h2.tar")));
   const JoinResult joined = Join("prod/h1.tar").value();
-  EXPECT_THAT(joined.disabled, ElementsAre("hexad-server@postgres"));
+  EXPECT_THAT(joined.disabled, ElementsAre("hexad-clones", "hexad-server@postgres"));
   EXPECT_THAT(joined.to_restart, ElementsAre("hexad-compute"));
   EXPECT_FALSE(fs::exists(Path("etc/hexad/env/server-postgres")));
   EXPECT_THAT(Text("etc/hexad/computes"), HasSubstr("compute2 h4:7400\n"));

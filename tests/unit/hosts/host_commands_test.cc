@@ -79,8 +79,8 @@ TEST_F(AdminDirectory, LocalSubcommandsNameTheHostAndTheUnit) {
   EXPECT_EQ(Instead("restart n3"), "ssh root@h2 systemctl restart hexad-node@n3");
   EXPECT_EQ(Instead("logs --follow compute3"), "ssh root@h3 journalctl -u hexad-compute");
   EXPECT_THAT(Instead("kill az:a"), HasSubstr("hexad-node@n1; ssh root@h1 systemctl kill"));
-  EXPECT_THAT(Instead("restart shop.1"), HasSubstr("systemctl restart hexad-server@shop"));
-  EXPECT_THAT(Instead("logs '$(x)'"), testing::EndsWith("hexad-server@VOLUME"));
+  EXPECT_THAT(Instead("restart shop.1"), HasSubstr("systemctl restart 'hexad-*@shop'"));
+  EXPECT_THAT(Instead("logs '$(x)'"), testing::EndsWith("'hexad-*@VOLUME'"));
   EXPECT_THAT(Instead("down --wipe"), HasSubstr("systemctl stop"));
   EXPECT_THAT(Instead("node add n7 --az a"), HasSubstr("init --hosts a=h1,b=h2,c=h3,ZONE=HOST"));
   for (const char* line :

@@ -1,0 +1,38 @@
+#include "launcher/servers/clones/client_files.h"
+
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/password_hash.h"
+#include "launcher/engines/server_secrets.h"
+#include "process/read_file.h"
+#include "process/status_macros.h"
+#include "process/write_file.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir, const SavedServer& clone) {
+  ASSIGN_OR_RETURN(const std::string shared, ReadServerPassword(dir.folder()));
+  ASSIGN_OR_RETURN(const std::string authority, process::ReadFile(dir.folder() + "/ca.crt"));
+  const std::string password = ClonePassword(shared, clone.volume, clone.spec.clone_id) + "\n";
+  std::string pgpass;
+  for (const int port : clone.spec.PublicPorts())
+    absl::StrAppend(&pgpass, "*:", port, ":*:postgres:", password);
+  const std::string path = absl::StrCat(dir.folder(), "/clones/", clone.volume);
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + path);
+  RETURN_IF_ERROR(process::WriteFileAtomically(path + "/ca.crt", authority));
+  RETURN_IF_ERROR(process::WriteFileAtomically(path + "/password", password, 0600));
+  RETURN_IF_ERROR(process::WriteFileAtomically(path + "/pgpass", pgpass, 0600));
+  return absl::StrCat(dir.shown(), "/clones/", clone.volume);
+}
+
+absl::Status RemoveClientFiles(const ClusterDir& dir, const std::string& volume) {
+  const std::string path = absl::StrCat(dir.folder(), "/clones/", volume);
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  return absl::ErrnoToStatus(error.value(), "cannot delete " + path);
+}
+
+}  // namespace hexad::launcher

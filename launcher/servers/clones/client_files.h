@@ -1,0 +1,16 @@
+// A clone's ca.crt, password and pgpass, in clones/VOLUME/ of the administrator's directory. They give
+// access to that clone alone.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/server_files.h"
+
+namespace hexad::launcher {
+
+// Returns their directory, as the user would type it.
+absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir, const SavedServer& clone);
+absl::Status RemoveClientFiles(const ClusterDir& dir, const std::string& volume);
+
+}  // namespace hexad::launcher

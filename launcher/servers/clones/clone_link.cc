@@ -1,0 +1,77 @@
+#include "launcher/servers/clones/clone_link.h"
+
+#include <cerrno>
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/password_hash.h"
+#include "launcher/engines/server_secrets.h"
+#include "launcher/servers/supervisor_times.h"
+#include "process/read_file.h"
+#include "process/sockets.h"
+#include "process/status_macros.h"
+#include "process/write_file.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<CloneLink> CloneLink::Open(const CandidateOptions& options) {
+  CloneLink link(options);
+  ASSIGN_OR_RETURN(link.policy_, control::LoadClonePolicy(options.topology));
+  const std::string secrets = link.secrets_dir();
+  std::error_code error;
+  std::filesystem::remove_all(secrets, error);
+  if (!error) std::filesystem::create_directory(secrets, error);
+  for (const char* name : {"/ca.crt", "/tls.crt", "/tls.key"}) {
+    if (!error) std::filesystem::create_symlink(options.secrets_dir + name, secrets + name, error);
+  }
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + secrets);
+  return link;
+}
+
+absl::Status CloneLink::Reload() {
+  ASSIGN_OR_RETURN(policy_, control::LoadClonePolicy(options_.topology));
+  ASSIGN_OR_RETURN(const std::string shared, ReadServerPassword(options_.secrets_dir));
+  const std::string own = ClonePassword(shared, options_.volume, clone_id_);
+  const std::string path = secrets_dir() + "/password";
+  if (process::ReadFile(path).value_or("") == own) return absl::OkStatus();
+  return process::WriteFileAtomically(path, own, {.mode = 0600, .sync = false});
+}
+
+absl::Status CloneLink::Admit(control::ServerSpec& spec, bool has_mount) {
+  constexpr control::Millis kReloadInterval{2'000};
+  constexpr control::Millis kLastReportTime{1'000};  // so that a waiting command sees it idle
+  const control::Millis now = MonotonicMillis();
+  if (clone_id_ == 0) clone_id_ = spec.clone_id;
+  if (now >= reload_at_ && clone_id_ != 0) {
+    reload_at_ = now + kReloadInterval;
+    reloaded_ = Reload();
+  }
+  absl::Status permitted;
+  if (!spec.stopped) permitted = control::CheckPermitted(policy_, options_.volume, spec);
+  if (!permitted.ok() || spec.clone_id != clone_id_) spec.stopped = true;
+  if (!spec.stopped || has_mount) needed_at_ = now;
+  is_finished_ = is_finished_ || now - needed_at_ >= kLastReportTime;
+  permitted.Update(reloaded_);
+  return permitted;
+}
+
+absl::Status CloneLink::Swap(uint64_t generation, servers::Listeners& listeners) const {
+  const process::UniqueFd manager =
+      process::ConnectUnix(absl::StrCat(options_.state_dir, "/../../", kManagerSocket),
+                           {.timeout = control::Millis(10'000), .type = SOCK_SEQPACKET});
+  if (!manager.is_open()) return absl::ErrnoToStatus(errno, "cannot reach the clone manager");
+  RETURN_IF_ERROR(listeners.Send(manager.get(), absl::StrCat(options_.volume, " ", generation)));
+  return listeners.Receive(manager.get()).status();
+}
+
+absl::Status CloneLink::TakeListeners(servers::Listeners& listeners) const {
+  return Swap(0, listeners);
+}
+
+absl::Status CloneLink::Pause(uint64_t generation, servers::Listeners& listeners) {
+  RETURN_IF_ERROR(Swap(generation, listeners));
+  is_finished_ = true;
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::launcher

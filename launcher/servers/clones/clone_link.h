@@ -1,0 +1,54 @@
+// What the candidate of a clone does beyond any other: it obeys the host's bundle, has a password of
+// its own, and exits when its manager can stand in. Not thread-safe.
+//
+// It swaps listening sockets with the manager through that one's Unix socket. Its message is
+// "VOLUME GENERATION", with the generation that is paused, or 0 when the candidate starts.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "control/base/wait.h"
+#include "control/server_register.h"
+#include "control/servers/clone_policy.h"
+#include "launcher/servers/hosts/candidate_options.h"
+#include "servers/listeners.h"
+
+namespace hexad::launcher {
+
+// In the manager's state directory.
+inline constexpr char kManagerSocket[] = "manager.socket";
+inline std::string CloneDirectory(const std::string& state_dir, const std::string& volume) {
+  return state_dir + "/volumes/" + volume;
+}
+
+class CloneLink {
+ public:
+  // REQUIRES: the state directory is a CloneDirectory.
+  static absl::StatusOr<CloneLink> Open(const CandidateOptions& options);
+
+  std::string secrets_dir() const { return options_.state_dir + "/secrets"; }
+  // Call it at every step. Marks `spec` as stopped if this candidate must not run it.
+  absl::Status Admit(control::ServerSpec& spec, bool has_mount);
+  absl::Status TakeListeners(servers::Listeners& listeners) const;
+  // Returns the listeners to the manager.
+  absl::Status Pause(uint64_t generation, servers::Listeners& listeners);
+  bool is_finished() const { return is_finished_; }
+
+ private:
+  explicit CloneLink(CandidateOptions options) : options_(std::move(options)) {}
+  absl::Status Reload();
+  absl::Status Swap(uint64_t generation, servers::Listeners& listeners) const;
+
+  CandidateOptions options_;
+  control::ClonePolicy policy_;
+  uint64_t clone_id_ = 0;  // the first that it saw; a new volume of the name gets a new candidate
+  absl::Status reloaded_;
+  control::Millis reload_at_{};
+  control::Millis needed_at_{};
+  bool is_finished_ = false;
+};
+
+}  // namespace hexad::launcher
