@@ -83,6 +83,7 @@ void PrintRunningServer(const Session& session, const launcher::RunningServer& s
     json.update(EndpointSettingsJson(server.spec.endpoint,
                                      server.address.substr(0, server.address.rfind(':'))));
     if (!server.password_file.empty()) json["password_file"] = server.password_file;
+    if (!server.connect_readers.empty()) json["connect_readers"] = server.connect_readers;
     return session.Print(json);
   }
   if (server.summary.empty()) {
@@ -90,6 +91,7 @@ void PrintRunningServer(const Session& session, const launcher::RunningServer& s
   } else {
     session.Say(server.summary);
     session.Say("Connect:  " + server.connect);
+    if (!server.connect_readers.empty()) session.Say("Readers:  " + server.connect_readers);
   }
   if (server.spec.use_reserve) {
     session.Say("It may use the disk reserve. After deleting data, run: " +
@@ -169,9 +171,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.cache = options.cache;
   request.options = {.set = std::move(words), .reset = options.reset};
   request.endpoint = *change;
-  absl::Status supported =
-      launcher::CheckEndpointSupported(engine.name, *change, launcher->record().on_hosts());
-  if (!supported.ok()) return supported;
+  RETURN_IF_ERROR(launcher::CheckEndpointSupported(engine.name, *change));
   ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
   PrintRunningServer(session, server);

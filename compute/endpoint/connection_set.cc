@@ -266,6 +266,7 @@ void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Inst
   if (!client.is_forwarded) {
     return is_front ? HandleHangUp(id, client, events) : FinishConnect(id, client, now);
   }
+  if (options_.may_pass && !options_.may_pass()) return Close(id);
   if (is_front || tag == client.back->tag()) Pump(id, client, is_front, events);
   client.cancel_copies.remove_if([&](PolledSocket& copy) {
     if (copy.tag() != tag) return false;

@@ -46,6 +46,9 @@ struct EndpointOptions {
   std::function<void()> on_request = {};
   Duration wait_timeout = kWaitTimeout;
   size_t max_waiting = kMaxWaitingPerAddress;
+  // Asked before bytes pass in either direction. False closes that session. It must not block or call
+  // the Endpoint.
+  std::function<bool()> may_pass = {};
 };
 
 class ForwarderLoop;

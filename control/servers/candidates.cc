@@ -47,6 +47,20 @@ void CandidateEndpointFields(JsonValue json, CandidateEndpoint& endpoint) {
   json.Field("clients", endpoint.clients, unsigned_or_zero);
   json.Field("waiting", endpoint.waiting, unsigned_or_zero);
   json.Field("waited", endpoint.waited, unsigned_or_zero);
+  json.OmittedIf(endpoint.replicas == 0, "replicas", endpoint.replicas, unsigned_or_zero);
+}
+
+void CandidateReplicaFields(JsonValue json, CandidateReplica& replica) {
+  json.Field("index", replica.index, Unsigned(kMaxReplicas));
+  json.RequireValid(replica.index > 0);
+  json.Field("epoch", replica.epoch, Unsigned());
+  json.Field("state", replica.status.state, CandidateText);
+  json.Optional("lag_us", replica.status.lag_us, Unsigned());
+  json.Optional("base_age_ms", replica.status.base_age_ms, Unsigned());
+  json.Optional("local_bytes", replica.status.local_bytes, Unsigned());
+  json.Field("problem", replica.status.problem, CandidateStory);
+  json.Field("is_used", replica.is_used);
+  json.Field("has_failed", replica.has_failed);
 }
 
 void ServerNeedsFields(JsonValue json, ServerNeeds& needs) {
@@ -70,6 +84,7 @@ void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Optional("endpoint", candidate.endpoint, CandidateEndpointFields);
   json.Optional("fitness", candidate.fitness, HostFitnessFields);
   json.OmittedIf(!candidate.is_clone, "is_clone", candidate.is_clone);
+  json.Optional("replica", candidate.replica, CandidateReplicaFields);
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
@@ -84,6 +99,11 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
       fitness->needs->files.resize(std::min(fitness->needs->files.size(), text_bytes / 4));
       texts.push_back(&fitness->needs->version);
     }
+  }
+  if (candidate.replica) {
+    ReplicaStatus& status = candidate.replica->status;
+    texts.insert(texts.end(),
+                 {&status.state, &status.problem.what, &status.problem.why, &status.problem.next});
   }
   for (std::string* text : texts) {
     if (text->size() > text_bytes) *text = text->substr(0, text_bytes) + "...";

@@ -10,6 +10,7 @@
 
 #include "control/base/explain.h"
 #include "control/server_register.h"
+#include "control/servers/replica_status.h"
 #include "proto/caller.h"
 
 namespace hexad::control {
@@ -37,7 +38,19 @@ struct CandidateEndpoint {
   bool wants_server = false;
   uint32_t clients = 0;  // including other hosts' endpoints
   uint32_t waiting = 0;
-  uint32_t waited = 0;  // the most that waited at once when it last had no server
+  uint32_t waited = 0;    // the most that waited at once when it last had no server
+  uint32_t replicas = 0;  // that get its readers
+};
+
+// A host runs at most one.
+struct CandidateReplica {
+  int index = 0;              // from 1
+  uint32_t epoch = 0;         // of its primary
+  ReplicaStatus status = {};  // without name and address
+  bool is_used = false;       // it had a client in the last seconds
+  bool has_failed = false;    // just now, and waiting will not help
+
+  bool serves() const { return status.state == "streaming"; }
 };
 
 // What another host must have to start the server that runs now.
@@ -64,6 +77,7 @@ struct Candidate {
   std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
   std::optional<HostFitness> fitness = {};         // nothing: its release checks none
   bool is_clone = false;                           // its host's clone manager runs it
+  std::optional<CandidateReplica> replica = {};
 
   bool is_fit() const { return !fitness || !fitness->obstacle; }
   bool is_active() const { return phase >= CandidatePhase::kStarting; }
@@ -100,6 +114,12 @@ bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generati
 inline constexpr std::chrono::seconds kHoldTimeout{30};
 inline bool IsHeld(const ServerSpec& spec) {
   return spec.generation > 0 && spec.run_generation() == 0;
+}
+
+// Changes with each restart, hold and stop. 0 while it is stopped.
+inline uint64_t ServingGeneration(const ServerSpec& spec) {
+  if (spec.stopped) return 0;
+  return IsHeld(spec) ? spec.generation : spec.run_generation();
 }
 
 // Commands to suggest.

@@ -20,8 +20,8 @@ constexpr Millis kServerStartTimeout{600'000};
 // Tells the user every few seconds what the active candidate does.
 class ServerWaitProgress {
  public:
-  ServerWaitProgress(const Cluster& cluster, std::string volume)
-      : cluster_(cluster), volume_(std::move(volume)) {}
+  ServerWaitProgress(const Cluster& cluster, std::string subject)
+      : cluster_(cluster), subject_(std::move(subject)) {}
 
   Millis waited() const {
     return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now() - began_);
@@ -33,17 +33,23 @@ class ServerWaitProgress {
     told_ = waited();
     const Candidate* active = ActiveCandidateOf(candidates);
     cluster_.progress().say(absl::StrCat(
-        "waiting for the server of volume ", volume_, ": ",
+        "waiting for ", subject_, ": ",
         active == nullptr ? "no host has the volume"
                           : absl::StrCat(NameOf(active->phase), " on ", active->name)));
   }
 
  private:
   const Cluster& cluster_;
-  const std::string volume_;
+  const std::string subject_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   Millis told_{0};
 };
+
+absl::Status ChangedByAnotherCommand(const std::string& volume) {
+  return Failed(
+      absl::StatusCode::kAborted,
+      {"another command changed the server of volume " + volume, "", Command({"status"})});
+}
 
 }  // namespace
 
@@ -103,15 +109,13 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
 
 absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal) {
   StartJudge judge(goal);
-  ServerWaitProgress progress(cluster, goal.volume);
+  ServerWaitProgress progress(cluster, "the server of volume " + goal.volume);
   ServerRegister source(cluster, goal.volume);
   std::vector<Candidate> candidates;
   const auto poll = [&]() -> absl::StatusOr<bool> {
     const auto spec = source.Read();
     if (absl::IsNotFound(spec.status()) || (spec.ok() && spec->generation != goal.generation)) {
-      return Failed(
-          absl::StatusCode::kAborted,
-          {"another command changed the server of volume " + goal.volume, "", Command({"status"})});
+      return ChangedByAnotherCommand(goal.volume);
     }
     auto listed = ListCandidates(cluster, goal.volume);
     if (!listed.ok()) return listed.status();
@@ -132,8 +136,37 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
   return candidates;
 }
 
+absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,
+                                      const ServerSpec& spec) {
+  if (spec.endpoint.replicas == 0) return 0;
+  ServerWaitProgress progress(cluster, "the replicas of volume " + volume);
+  uint32_t count = 0;
+  const auto poll = [&]() -> absl::StatusOr<bool> {
+    ASSIGN_OR_RETURN(std::vector<Candidate> hosts, ListCandidates(cluster, volume));
+    std::erase_if(hosts, [](const Candidate& one) { return !one.fitness; });
+    const Candidate* active = ActiveCandidateOf(hosts);
+    count = std::min<size_t>(spec.endpoint.replicas, hosts.size());
+    bool is_done = active != nullptr;
+    for (const Candidate& one : hosts) {
+      if (one.generation > spec.generation) return ChangedByAnotherCommand(volume);
+      if (one.replica && one.replica->has_failed && one.generation == spec.generation)
+        return Failed(absl::StatusCode::kFailedPrecondition, one.replica->status.problem);
+      if (!one.endpoint || one.endpoint->port == 0) continue;
+      is_done = is_done && one.endpoint->upstream_epoch == active->epoch &&
+                one.endpoint->replicas == count;
+    }
+    if (is_done || IsPausedOnHosts(hosts, spec.generation)) return true;
+    progress.Pause(hosts);
+    return false;
+  };
+  RETURN_IF_ERROR(WaitUntil({"the replicas of volume " + volume, kServerStartTimeout,
+                             Command({"status"}), cluster.progress().interrupted},
+                            poll));
+  return static_cast<int>(count);
+}
+
 absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Millis timeout) {
-  ServerWaitProgress progress(cluster, volume);
+  ServerWaitProgress progress(cluster, "the server of volume " + volume);
   const auto spec = ServerRegister(cluster, volume).Read();
   if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
   // A standby that has not seen the change yet would take over.

@@ -54,6 +54,9 @@ class StartJudge {
 // Returns the candidates, the serving one first, if any. Besides StartJudge's errors: ABORTED if another
 // command changes the register.
 absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal);
+// Until every host's reader address leads to all replicas that have a host. Returns their number.
+absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,
+                                      const ServerSpec& spec);
 // Until every candidate that is heard has released the volume. One that is cut off loses its lease.
 absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume,
                            Millis timeout = Millis(60'000));

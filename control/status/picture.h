@@ -22,6 +22,7 @@
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
 #include "control/jobs/job.h"
+#include "control/servers/replica_status.h"
 #include "proto/caller.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/sets/membership.h"
@@ -179,20 +180,6 @@ struct EndpointStatus {
   std::optional<uint32_t> clients = {};  // connected or waiting; nothing: it does not report
   uint32_t waiting = 0;
   std::string metrics = {};  // HOST:PORT, in a local cluster
-};
-
-// A read replica of a database server or of the SQL endpoint.
-struct ReplicaStatus {
-  std::string name = {};  // as `logs` and `kill` take it
-  std::string az = {};
-  std::string state = "down";  // streaming, lagging, starting, paused, down
-  std::string address = {};
-  int pid = 0;
-  std::optional<uint64_t> lag_us = {};
-  // Of a replica on an overlay.
-  std::optional<uint64_t> base_age_ms = {};
-  std::optional<uint64_t> local_bytes = {};
-  Story problem = {};  // why it serves no reads, unless that is intended
 };
 
 struct ServerStatus {

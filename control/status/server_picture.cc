@@ -29,6 +29,29 @@ void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
   volume.server_status.endpoint = endpoint;
 }
 
+void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+                        bool is_paused, VolumePicture& volume) {
+  if (spec.stopped || spec.endpoint.replicas == 0) return;
+  if (!candidates.empty())
+    volume.reader_address = candidates.front().Address(spec.endpoint.reader_port);
+  for (int index = 1; index <= spec.endpoint.replicas; ++index) {
+    const std::string name = absl::StrCat(volume.name, ".", index);
+    ReplicaStatus status{.state = is_paused ? "paused" : "down"};
+    if (!is_paused) {
+      status.problem = {"replica " + name + " is down",
+                        "it needs a primary, and a host that runs no other replica",
+                        Command({"status"})};
+    }
+    for (const Candidate& one : candidates) {
+      if (is_paused || !one.replica || one.replica->index != index) continue;
+      status = one.replica->status;
+      status.address = one.Address(spec.endpoint.replica_port);
+    }
+    status.name = name;
+    volume.replicas.push_back(std::move(status));
+  }
+}
+
 void AddCandidateStories(const Candidate& candidate, bool is_past, VolumePicture& volume) {
   ServerStatus& status = volume.server_status;
   if (!candidate.failure.what.empty()) {
@@ -70,6 +93,7 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
     AddCandidateStories(candidate, (is_served || is_paused) && stands_by(candidate), volume);
   }
   AddEndpointOnHosts(spec, candidates, active, volume);
+  AddReplicasOnHosts(spec, candidates, is_paused, volume);
   if (spec.port == 0) volume.server.clear();  // it was never started
   if (active != nullptr) {
     volume.server_address = active->Address(spec.port);

@@ -84,6 +84,7 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
   const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
   if (!token.ok()) return token.status();
   return absl::StrCat("access=", kAccessPath, "\nsupervisor=", kSupervisorAccount,
+                      "\nauthority=", control::Quoted(serving.secrets_dir + "/ca.crt"),
                       "\npassword_hash=", control::Quoted(engine.hash_password(*password)),
                       "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
 #include "process/read_file.h"
@@ -53,6 +54,10 @@ absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir) {
     return unusable(rule);
   }
   return password;
+}
+
+std::string WithoutPassword(const std::string& text, const std::string& secrets_dir) {
+  return absl::StrReplaceAll(text, {{ReadServerPassword(secrets_dir).value_or(""), "(password)"}});
 }
 
 }  // namespace hexad::launcher

@@ -16,4 +16,7 @@ absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir
 // how they encode and normalize other characters.
 absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir);
 
+// For a report, which every client of a node can read. A server may log a statement that failed.
+std::string WithoutPassword(const std::string& text, const std::string& secrets_dir);
+
 }  // namespace hexad::launcher

@@ -73,6 +73,10 @@ control::ReplicaStatus StatusOfReplica(const ReplicaId& replica,
                           std::chrono::steady_clock::now().time_since_epoch())
                           .count();
   control::ReplicaStatus status{.name = replica.name()};
+  if (report) {
+    status.restarts = report->restarts;
+    status.base_moves = report->base_moves;
+  }
   const std::string what = "replica " + status.name + " is down";
   if (!report || now - report->written_at_ms > kReplicaReportLifetimeMs) {
     status.problem = {what, report ? "its supervisor does not report" : "it has no supervisor",

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "launcher/servers/supervisor_times.h"
 #include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
@@ -28,6 +29,11 @@ std::optional<absl::Status> RegisterWatch::last_read() const {
   return last_read_;
 }
 
+std::chrono::milliseconds RegisterWatch::asked_at() const {
+  const absl::MutexLock lock(&mutex_);
+  return asked_at_;
+}
+
 void RegisterWatch::Refresh() {
   const absl::MutexLock lock(&mutex_);
   is_due_ = true;
@@ -50,12 +56,16 @@ void RegisterWatch::RequireWriteQuorum(bool required) {
 void RegisterWatch::Run() {
   for (bool by_ballot = false;;) {
     const Clock::time_point next = Clock::now() + std::chrono::seconds(1);
+    const control::Millis asked_at = MonotonicMillis();
     const auto spec = by_ballot ? source_.ReadByBallot() : source_.Read();
     // The local copy stands in for an empty or damaged register, until a command rewrites that.
     const bool responded =
         spec.ok() || absl::IsNotFound(spec.status()) || absl::IsDataLoss(spec.status());
     const absl::MutexLock lock(&mutex_);
-    if (spec.ok()) latest_ = *spec;
+    if (spec.ok()) {
+      latest_ = *spec;
+      asked_at_ = asked_at;
+    }
     if (absl::IsNotFound(spec.status())) latest_ = {};
     last_read_ = spec.status();
     if (responded && (by_ballot || !needs_ballot_)) responded_ = Clock::now();

@@ -19,6 +19,8 @@ class RegisterWatch {
   ~RegisterWatch();
 
   control::ServerSpec latest() const;  // of generation 0 until one was read, or if it is empty
+  // When the read of that value began, by MonotonicMillis.
+  std::chrono::milliseconds asked_at() const;
   // Of the latest read; nothing before the first has ended.
   std::optional<absl::Status> last_read() const;
   // Starts the next read at once.
@@ -38,6 +40,7 @@ class RegisterWatch {
   hexad::process::CondVar wake_;
   control::ServerSpec latest_ ABSL_GUARDED_BY(mutex_);
   Clock::time_point responded_ ABSL_GUARDED_BY(mutex_) = Clock::now();
+  std::chrono::milliseconds asked_at_ ABSL_GUARDED_BY(mutex_){};
   bool needs_ballot_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<absl::Status> last_read_ ABSL_GUARDED_BY(mutex_);
   bool is_due_ ABSL_GUARDED_BY(mutex_) = false;

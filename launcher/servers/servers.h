@@ -37,11 +37,13 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
 struct RunningServer {
   std::string volume;
   control::ServerSpec spec = {};
-  std::string address = {};        // on hosts, of the active one
-  std::string connect = {};        // a command to paste
-  bool is_imported = false;        // it has its own accounts
-  std::string summary = {};        // on hosts: "PostgreSQL serves on h1; h2 and h3 stand by"
-  std::string password_file = {};  // on hosts
+  std::string address = {};  // on hosts, of the active one
+  std::string connect = {};  // a command to paste
+  bool is_imported = false;  // it has its own accounts
+  // Only on hosts.
+  std::string summary = {};  // "PostgreSQL serves on h1; h2 and h3 stand by"
+  std::string password_file = {};
+  std::string connect_readers = {};
 };
 
 // SiteCommands describes these. Serve also wakes a paused server.

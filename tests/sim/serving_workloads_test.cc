@@ -18,7 +18,7 @@ TEST(ServingWorkloads, TheEndpointReachesEveryOutcome) {
   CaseCounts counts;
   for (uint64_t seed = 1; seed <= 150; ++seed) CountEndpointCases(seed, counts);
   for (const char* outcome : {"forwarded", "to_replicas", "rejected", "during_stop", "wakes",
-                              "timed_out", "refused", "abandoned"}) {
+                              "timed_out", "refused", "abandoned", "late_reads"}) {
     EXPECT_GT(counts[outcome], 10U) << outcome;
   }
 }

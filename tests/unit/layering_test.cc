@@ -299,7 +299,8 @@ TEST(Layering, ControlKnowsNoLocalProcess) {
   ASSERT_GT(sources.size(), 40u);
   for (const std::string& path : sources) {
     std::string text = ReadFile(path);
-    if (path == "control/status/picture.h") {  // declares fields that only the launcher fills in
+    // These declare fields that only the launcher fills in.
+    if (path == "control/status/picture.h" || path == "control/servers/replica_status.h") {
       RE2::GlobalReplace(&text, R"(int \w*pid = 0;)", "");
     }
     EXPECT_EQ(LocalOnlyWord(text), "") << path;

@@ -306,7 +306,6 @@ set_password() {
 # The socket is for the supervisor's probes, which do not log in.
 require_tls() {
   own_rules=$(option_lines hexad.hba | cut -d "'" -f 2 | tr ';' '\n') # postgres.cc has checked them
-  set_password
   store_access pg_hba.conf "$own_rules$newline"'hostssl all all all scram-sha-256
 hostssl replication all all scram-sha-256
 local postgres postgres scram-sha-256'
@@ -350,6 +349,7 @@ serve() {
   fi
   prepare_pool
   if [ -n "$access" ]; then
+    set_password
     require_tls
     set -f
     for pin in $pins; do set -- "$@" -c "$pin"; done # the command line overrides ALTER SYSTEM

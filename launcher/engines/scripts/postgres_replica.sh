@@ -31,10 +31,16 @@ serve_replica() {
   prepare_standby
   conninfo="host=$primary_host port=$primary_port user=$(conninfo_value "$primary_user") application_name=$slot"
   conninfo="$conninfo passfile=../replica.pgpass gssencmode=disable options=--wal_sender_timeout=5s"
-  set -- -c primary_conninfo="$conninfo"
+  set -- -c primary_conninfo="$conninfo${access:+ channel_binding=require}"
+  pins=
+  if [ -n "$access" ]; then
+    open_access
+    require_tls
+  fi
+  set -f
   [ "$version" -ge 15 ] || set -- "$@" -c stats_temp_directory=pg_stat_tmp
   [ "$version" -ge 16 ] || set -- "$@" -c promote_trigger_file=
-  for pin in port=$port listen_addresses=127.0.0.1 unix_socket_directories= external_pid_file=replica.pid \
+  for pin in $pins port=$port listen_addresses=127.0.0.1 unix_socket_directories= external_pid_file=replica.pid \
       cluster_name=$slot logging_collector=off log_destination=stderr \
       primary_slot_name=$slot hot_standby=on hot_standby_feedback=on wal_retrieve_retry_interval=100ms \
       wal_receiver_status_interval=1s recovery_min_apply_delay=0 recovery_target_timeline=current \

@@ -274,6 +274,16 @@ lock_passwordless_users() {
   save_config
 }
 
+tls_settings() {
+  echo "port 0
+tls-port $port
+tls-cert-file $access/tls.pem
+tls-key-file $access/tls.pem
+tls-auth-clients no
+tls-protocols 'TLSv1.2 TLSv1.3'
+tls-ciphers HIGH:!aNULL"
+}
+
 serve_with_tls() {
   ! setting cluster-enabled | grep -iqx yes ||
     refuse "cluster-enabled is set, but the bus of a Redis Cluster takes no password" \
@@ -286,33 +296,27 @@ serve_with_tls() {
   done
   report_pinned "$access_names"
   lock_passwordless_users
-  store_access redis.conf "port 0
-tls-port $port
+  store_access redis.conf "$(tls_settings)
 bind * -::*
-tls-cert-file $access/tls.pem
-tls-key-file $access/tls.pem
-tls-auth-clients no
-tls-protocols 'TLSv1.2 TLSv1.3'
-tls-ciphers HIGH:!aNULL
 unixsocket $access/run/socket
 user default on $password_hash ~* &* +@all
 user $supervisor on $token_hash +@admin +@connection"
   cd data
-  become /usr/bin/redis-server ./redis.conf --include "$access/redis.conf"
+  become /usr/bin/redis-server ./redis.conf --include "$access/redis.conf" "$@"
 }
 
 serve() {
+  # By default, each new replica would wait for 5 s.
+  if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
+    set -- --repl-diskless-sync-delay 0
+  fi
   if [ -n "$access" ]; then
-    serve_with_tls
+    serve_with_tls "$@"
     return
   fi
   address=$(setting bind '*' | tr -d \")
   warn_exposed bind "$address"
   warn_bypassed bind "$address"
-  # By default, each new replica would wait for 5 s.
-  if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
-    set -- --repl-diskless-sync-delay 0
-  fi
   cd data
   become /usr/bin/redis-server ./redis.conf --port "$port" "$@"
 }

@@ -4,10 +4,19 @@
 serve_replica() {
   [ -z "$user" ] || group=$(id -g "$user")
   [ -z "$user" ] || chown "$user:$group" "$temporary"
+  listening="port $port"
+  if [ -n "$access" ]; then
+    open_access
+    store_access ca.crt "$(cat "$authority")"
+    listening="$(tls_settings)
+tls-replication yes
+tls-ca-cert-file $access/ca.crt
+unixsocket $access/run/socket"
+  fi
   cd "$temporary"
   become /usr/bin/redis-server - <<EOF
 $replica_settings
-port $port
+$listening
 bind 127.0.0.1
 replicaof $primary_host $primary_port
 replica-read-only yes

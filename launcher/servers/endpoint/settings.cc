@@ -19,8 +19,7 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
   return absl::OkStatus();
 }
 
-absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change,
-                                    bool on_hosts) {
+absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change) {
   const bool has_replicas = change.replicas.value_or(0) > 0;
   if (engine == "mariadb" && (has_replicas || change.max_lag_ms)) {
     return control::WrongUsage(
@@ -32,13 +31,6 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
   if (engine != "postgres" && change.pool.value_or(false)) {
     return control::WrongUsage(
         {"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
-  }
-  if (on_hosts && has_replicas) {
-    return control::WrongUsage(
-        {"--replicas is not supported on hosts",
-         "a backtrack could not make sure that an unreachable host's replica stops "
-         "serving undone rows",
-         "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});
   }
   return absl::OkStatus();
 }

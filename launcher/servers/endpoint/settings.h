@@ -20,8 +20,7 @@ struct EndpointChange {
 
 // Assigns no port.
 absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec);
-absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change,
-                                    bool on_hosts);
+absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change);
 
 // If `next` changes only what a running server need not know, its commit will not restart that.
 // REQUIRES: both have the same generation, and `next` is committed as the one after it.

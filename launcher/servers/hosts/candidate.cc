@@ -7,12 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "control/servers/candidates.h"
 #include "control/servers/cluster_file_watch.h"
+#include "launcher/engines/server_secrets.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/clones/clone_link.h"
 #include "launcher/servers/file_lock.h"
@@ -118,6 +117,7 @@ class HostSite final : public servers::ServerSite {
          read->ok() ? *read
                     : control::Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
+    spec_asked_at_ = watch_.asked_at();  // first, so that it is not newer than the spec
     control::ServerSpec latest = watch_.latest();
     if (clone_ != nullptr && knows_spec_) Warn("bundle", clone_->Admit(latest, run_.has_value()));
     if (latest == spec_) return;
@@ -181,7 +181,7 @@ class HostSite final : public servers::ServerSite {
 
   // The endpoint can pause the server, and can delay a stop until its clients have left.
   void StepEndpoint(ServerPhase phase, bool is_exiting, ServerObservation& seen) {
-    OwnServer own{.is_exiting = is_exiting};
+    OwnServer own{.is_exiting = is_exiting, .report = report_, .spec_asked_at = spec_asked_at_};
     if (run_ && run_->stage != MountRun::Stage::kStandby) {
       ServerProcess& process = *run_->process;
       own.has_volume = true;
@@ -216,19 +216,13 @@ class HostSite final : public servers::ServerSite {
     }
   }
 
-  // Every client of a node can read the report, and a server may log a statement that failed.
-  std::string WithoutPassword(const std::string& text) const {
-    const std::string password = ReadServerSecret(options_, "password");
-    return absl::StrReplaceAll(text,
-                               {{absl::StripTrailingAsciiWhitespace(password), "(password)"}});
-  }
-
   std::optional<servers::RunExit> PollExit() override {
     if (!run_ || !run_->process->HasExited()) return std::nullopt;
     const ServerProcess& process = *run_->process;
-    const std::string log = checked_.disk_failed
-                                ? "the host's disk has failed"
-                                : "its log says: " + WithoutPassword(log_.Finish());
+    const std::string log =
+        checked_.disk_failed
+            ? "the host's disk has failed"
+            : "its log says: " + WithoutPassword(log_.Finish(), options_.secrets_dir);
     servers::RunExit exit{
         .subject = absl::StrCat(process.engine().title, " on volume ", options_.volume),
         .was_fenced = WasFenced(process.mount().pid),
@@ -275,7 +269,7 @@ class HostSite final : public servers::ServerSite {
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     log_.Finish();
     std::string secrets = ReadAllServerSecrets(options_);
-    auto process = SpawnStandby(options_, spec_, launcher_.bin_dir);
+    auto process = SpawnStandby(options_, spec_);
     if (!process.ok()) return process.status();
     run_ = MountRun{*std::move(process), revision_, std::move(secrets)};
     return absl::OkStatus();
@@ -315,6 +309,7 @@ class HostSite final : public servers::ServerSite {
     report_.generation = spec_.generation;
     report_.epoch = run_ ? run_->process->epoch().value_or(EpochId()).number : 0;
     report_.endpoint = endpoint_.report();
+    report_.replica = endpoint_.replica();
     report_.fitness = checked_.fitness;
     report_.failure = state.failure;
     report_.incident =
@@ -334,6 +329,7 @@ class HostSite final : public servers::ServerSite {
     // The read carries the report. After a takeover it also shows whether our spec is still current.
     if (report.endpoint)
       report.endpoint->clients = report.endpoint->waiting = 0;  // these can wait for the next read
+    if (report.replica) report.replica->status = {.state = report.replica->status.state};
     const std::string state = control::EncodeCandidate(report);
     if (std::exchange(refreshed_for_, state) != state) watch_.Refresh();
   }
@@ -352,6 +348,7 @@ class HostSite final : public servers::ServerSite {
   HostCheck::Result checked_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;
+  control::Millis spec_asked_at_{};
   bool knows_spec_ = false;
   uint64_t revision_ = 0;
   std::optional<MountRun> run_;
@@ -367,6 +364,7 @@ class HostSite final : public servers::ServerSite {
 }  // namespace
 
 absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launcher) {
+  options.bin_dir = launcher.bin_dir;
   std::optional<CloneLink> clone;
   if (options.is_clone) options.state_dir = CloneDirectory(options.state_dir, options.volume);
   RETURN_IF_ERROR(CheckCandidateOptions(options));

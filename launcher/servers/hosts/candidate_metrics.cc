@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "launcher/replicas/replica_id.h"
 #include "launcher/servers/endpoint/endpoint_metrics.h"
+#include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/status_macros.h"
 
@@ -35,6 +37,10 @@ metrics::MetricsServer::Families CandidateMetrics::Collect() {
         own.phase == control::CandidatePhase::kStandby && own.is_fit());
     add("hexad_server_unfit", "1 if this host could not start the server", !own.is_fit());
     if (volume.endpoint) AddEndpointMetrics(name, *volume.endpoint, families);
+    if (!own.replica) continue;
+    control::ReplicaStatus replica = own.replica->status;
+    replica.name = ReplicaName(name, own.replica->index);
+    AddReplicaSamples(name, replica, families);
   }
   return families;
 }

@@ -24,7 +24,8 @@ struct CandidateOptions {
   std::string metrics = {};      // HOST:PORT; empty: none
   servers::StartCheck::Function check = {};
   process::CacheSettings cache = {};  // the server's own sizes override these
-  bool is_clone = false;              // the other options are those of its clone manager
+  std::string bin_dir = {};
+  bool is_clone = false;  // the other options are those of its clone manager
 };
 
 // Also makes the paths absolute, because the mount and the server run in other directories.

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/endpoint/core/replica_lease.h"
 #include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
@@ -60,16 +62,22 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
   }
   std::string summary = active.is_active() ? absl::StrCat(" serves on ", active.name, "; ", others)
                                            : " is paused; a connection to any host wakes it";
-  if (active.is_active() && server.spec.endpoint.exists()) summary += "; any host takes clients";
+  const control::EndpointSpec& endpoint = server.spec.endpoint;
+  if (active.is_active() && endpoint.exists()) summary += "; any host takes clients";
   if (server.spec.clone_id != 0) {
     ASSIGN_OR_RETURN(remote.dir, WriteClientFiles(launcher.dir(), server));
   }
-  return RunningServer{.volume = server.volume,
-                       .spec = server.spec,
-                       .address = active.Address(server.spec.port),
-                       .connect = engine.connect_tls(remote),
-                       .summary = engine.title + summary,
-                       .password_file = remote.dir + "/password"};
+  return RunningServer{
+      .volume = server.volume,
+      .spec = server.spec,
+      .address = active.Address(server.spec.port),
+      .connect = engine.connect_tls(remote),
+      .summary = engine.title + summary,
+      .password_file = remote.dir + "/password",
+      .connect_readers =
+          endpoint.replicas == 0
+              ? ""
+              : engine.connect_tls({remote.hosts, endpoint.reader_port, remote.dir})};
 }
 
 absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
@@ -243,6 +251,10 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
         RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
   }
+  // A replica that fails is no reason to restore the settings. It is retried until it is removed.
+  if (server.ok())
+    RETURN_IF_ERROR(
+        control::AwaitHostReplicas(launcher.cluster(), wanted.volume, wanted.spec).status());
   return server;
 }
 
@@ -310,6 +322,10 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   began = std::chrono::steady_clock::now();
   const absl::Status released =
       server.spec != *spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
+  // Also after a stop or their removal, which a replica that is cut off has not seen.
+  if (spec->endpoint.replica_port != 0)
+    std::this_thread::sleep_for(
+        control::Millis(endpoint::ReplicaLease::WaitAfterChange().millis()));
   if (!answer.ok() && !released.ok()) launcher.options().say(std::string(released.message()));
   if (!answer.ok()) return answer.status();
   BacktrackResult result{.volume = *answer};
@@ -322,6 +338,9 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   for (const Candidate& one : *candidates) {
     if (holds && one.endpoint) result.waited = result.waited.value_or(0) + one.endpoint->waited;
   }
+  const auto replicas = control::AwaitHostReplicas(cluster, volume, server.spec);
+  if (!replicas.ok()) launcher.options().say(std::string(replicas.status().message()));
+  result.replicas = replicas.value_or(0);
   result.server = std::move(server);
   // Without a hold, the backtrack mostly waits for the server's lease.
   result.stop_us = holds ? hold_us : answer->backtrack_us();

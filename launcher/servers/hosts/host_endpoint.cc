@@ -10,6 +10,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -18,10 +19,6 @@ using control::Candidate;
 
 // Other hosts learn of a stop within two of their polls.
 constexpr control::Millis kPeerNoticeTimeout{3'000};
-
-int EndpointPortOf(const control::ServerSpec& spec) {
-  return spec.endpoint.pool ? spec.endpoint.pooled_port : spec.port;
-}
 
 control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
   if (is_changing) return control::Millis(50);
@@ -33,11 +30,13 @@ control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
 HostEndpoint::HostEndpoint(CandidateOptions options, control::Connections nodes, LogRelay::Sink log)
     : options_(std::move(options)),
       nodes_(std::move(nodes)),
-      pool_log_(options_.state_dir + "/pool.log", std::move(log)) {}
+      pool_log_(options_.state_dir + "/pool.log", log),
+      readers_(options_, std::move(log)) {}
 
 absl::Status HostEndpoint::problem() const {
   absl::Status problem = listen_error_;
   problem.Update(route_error_);
+  problem.Update(reader_error_);
   problem.Update(pools_.state().problem);
   return problem;
 }
@@ -62,7 +61,26 @@ void HostEndpoint::Close() {
   may_run_ = true;
   delays_stop_ = false;
   report_ = {};
-  listen_error_ = route_error_ = absl::OkStatus();
+  listen_error_ = route_error_ = reader_error_ = absl::OkStatus();
+}
+
+absl::Status HostEndpoint::Listen(const control::ServerSpec& spec, endpoint::Route route,
+                                  int port) {
+  if (!endpoint_) return absl::OkStatus();
+  if (port == 0) {
+    endpoint_->StopListening(route);
+    return absl::OkStatus();
+  }
+  const auto listens = endpoint_->Listen(route, absl::StrCat(PublicListenHost(options_), ":", port),
+                                         std::bind_front(&servers::Listeners::Open, &listeners_));
+  if (listens.ok()) return absl::OkStatus();
+  std::string next = "free that port";
+  if (port == spec.port) {
+    next += ", or choose another one: " +
+            control::Command({spec.engine, options_.volume, "--port", "PORT"});
+  }
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {std::string(listens.status().message()), "", next});
 }
 
 absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
@@ -78,24 +96,15 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
                       endpoint::EndpointOptions{.is_postgres = spec.engine == "postgres"});
   }
   if (!watch_) watch_.emplace(nodes_, options_.volume);
-  const std::string host = PublicListenHost(options_);
-  const auto listen = std::bind_front(&servers::Listeners::Open, &listeners_);
-  if (const int port = EndpointPortOf(spec); report_.port != port) {
-    report_.port = 0;
-    const auto listens =
-        endpoint_->Listen(endpoint::Route::kWriter, absl::StrCat(host, ":", port), listen);
-    if (!listens.ok()) {
-      endpoint_->StopListening(endpoint::Route::kWriter);
-      return control::Failed(
-          absl::StatusCode::kUnavailable,
-          {std::string(listens.status().message()), "",
-           "free that port, or choose another one: " +
-               control::Command({spec.engine, options_.volume, "--port", "PORT"})});
-    }
-    report_.port = port;
-  }
+  const control::EndpointSpec& settings = spec.endpoint;
+  const int port = has_pool_ ? settings.pooled_port : spec.port;
+  report_.port = 0;
+  RETURN_IF_ERROR(Listen(spec, endpoint::Route::kWriter, port));
+  report_.port = port;
+  const int reader_port = has_pool_ ? settings.pooled_reader_port : settings.reader_port;
+  reader_error_ = Listen(spec, endpoint::Route::kReader, settings.replicas > 0 ? reader_port : 0);
   if (!has_pool_) return absl::OkStatus();
-  return pools_.Open(spec, {.host = host,
+  return pools_.Open(spec, {.host = PublicListenHost(options_),
                             .serving = {.volume = options_.volume,
                                         .user = ServerUser(*FindEngine("postgres")),
                                         .temporary = {},
@@ -103,13 +112,14 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
                                         .secrets_dir = options_.secrets_dir},
                             .directory = options_.state_dir,
                             .log = options_.state_dir + "/pool.log",
-                            .listen = listen});
+                            .listen = std::bind_front(&servers::Listeners::Open, &listeners_)});
 }
 
 void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
                         control::Millis now) {
   if (spec.stopped || !spec.endpoint.exists()) {
     if (endpoint_ || !listen_error_.ok()) Close();
+    readers_.StopReplica();
     if (spec.generation > 0) listeners_.KeepOnly({});
     return;
   }
@@ -128,7 +138,9 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
     input.own = Upstream{.port = own.port, .epoch = own.epoch};
   }
   const HostRouter::Decision decision = router_.Step(input, now);
-  endpoint_->SetPauseAfter(Duration::Millis(input.own ? spec.endpoint.pause_after_ms : 0));
+  const bool has_readers = peers && StepReaders(spec, own, heard);
+  endpoint_->SetPauseAfter(
+      Duration::Millis(input.own && !has_readers ? spec.endpoint.pause_after_ms : 0));
   CloseLostSessions(heard, decision.upstream.has_value(), now);
   Route(decision.upstream, own, now);
   // Clients that arrived during the stop still wait, and so wake the server.
@@ -136,12 +148,28 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   may_run_ = own.has_volume ? !is_pausing : decision.may_start;
   pools_.Step(endpoint_->state(), now);
   Report(decision, spec.endpoint.pause_after_ms > 0);
-  if (may_run_ || own.has_volume || state.clients > 0 || !report_.has_served || !problem().ok() ||
-      control::ActiveCandidateOf(heard) != nullptr) {
+  if (may_run_ || own.has_volume || replica() || state.clients > 0 || !report_.has_served ||
+      !problem().ok() || control::ActiveCandidateOf(heard) != nullptr) {
     used_at_ = now;
   }
   watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
                                        state.clients > 0));
+}
+
+bool HostEndpoint::StepReaders(const control::ServerSpec& spec, const OwnServer& own,
+                               std::vector<Candidate> hosts) {
+  if (!endpoint_) return false;
+  hosts.push_back(own.report);
+  if (own.is_exiting) {
+    readers_.StopReplica();
+  } else {
+    readers_.StepReplica(spec, own.spec_asked_at, hosts, *forwarder_);
+  }
+  endpoint_->SetReplicaWait(Duration::Seconds(spec.endpoint.replicas > 0 ? 3 : 0));
+  endpoint_->SetDrainTimeout(Duration::Millis(has_pool_ ? DrainTimeout(true).count() : 0));
+  reader_error_.Update(readers_.Offer(spec, hosts, *endpoint_));
+  return std::ranges::any_of(
+      hosts, [](const Candidate& one) { return one.replica && one.replica->is_used; });
 }
 
 void HostEndpoint::StopAccepting() {
@@ -237,6 +265,7 @@ void HostEndpoint::Report(const HostRouter::Decision& decision, bool may_pause) 
   const bool wakes = decision.wants_server && !report_.wants_server && report_.has_served;
   if (wakes && may_pause) ++wakes_;
   report_.wants_server = decision.wants_server;
+  report_.replicas = static_cast<uint32_t>(state.replicas.size());
   report_.clients = state.clients;
   report_.waiting = has_pool_ ? pools_.state().waiting : state.waiting;
   if (!upstream_) report_.waited = std::max(report_.waited, report_.waiting);

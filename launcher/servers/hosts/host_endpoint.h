@@ -14,6 +14,7 @@
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/pool/pools.h"
+#include "launcher/servers/replicas/host_readers.h"
 #include "servers/listeners.h"
 
 namespace hexad::launcher {
@@ -26,6 +27,8 @@ struct OwnServer {
   std::vector<int> pids = {};
   int port = 0;
   uint32_t epoch = 0;
+  control::Candidate report = {};   // of the last step
+  control::Millis spec_asked_at{};  // RegisterWatch::asked_at
 };
 
 class HostEndpoint {
@@ -44,6 +47,7 @@ class HostEndpoint {
   bool may_run() const { return may_run_; }          // false while the server pauses or is paused
   bool delays_stop() const { return delays_stop_; }  // its clients are still leaving
   const control::CandidateEndpoint& report() const { return report_; }
+  std::optional<control::CandidateReplica> replica() const { return readers_.report(); }
   // Others could not reach a server on this host.
   const absl::Status& listen_error() const { return listen_error_; }
   absl::Status problem() const;
@@ -52,7 +56,11 @@ class HostEndpoint {
  private:
   void Close();
   absl::Status Open(const control::ServerSpec& spec);
+  absl::Status Listen(const control::ServerSpec& spec, endpoint::Route route, int port);
   void StopAccepting();
+  // Returns whether any replica has clients, which the active host does not see.
+  bool StepReaders(const control::ServerSpec& spec, const OwnServer& own,
+                   std::vector<control::Candidate> hosts);
   // Returns whether our server still gets new clients.
   bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
                 control::Millis now);
@@ -67,6 +75,7 @@ class HostEndpoint {
   servers::Listeners listeners_;
   std::unique_ptr<endpoint::Forwarder> forwarder_;
   std::optional<endpoint::Endpoint> endpoint_;
+  HostReaders readers_;
   Pools pools_;
   bool has_pool_ = false;
   std::optional<control::CandidateWatch> watch_;
@@ -85,6 +94,7 @@ class HostEndpoint {
   control::CandidateEndpoint report_;
   absl::Status listen_error_;
   absl::Status route_error_;
+  absl::Status reader_error_;
 };
 
 }  // namespace hexad::launcher

@@ -9,7 +9,7 @@ HostRouter::Decision HostRouter::Step(const Input& input, control::Millis now) {
   using control::Candidate;
   using Phase = control::CandidatePhase;
   const control::ServerSpec& spec = input.spec;
-  const uint64_t generation = control::IsHeld(spec) ? spec.generation : spec.run_generation();
+  const uint64_t generation = control::ServingGeneration(spec);
   if (std::exchange(generation_, generation) != generation) {
     has_served_ = has_failed_ = false;
     wake_until_ = {};

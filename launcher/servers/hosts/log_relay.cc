@@ -44,6 +44,11 @@ bool LogRelay::Relay() {
   return true;
 }
 
+std::string LogRelay::LastLines() {
+  Relay();
+  return absl::StrJoin(last_lines_, "\n        ");
+}
+
 std::string LogRelay::Finish() {
   while (Relay()) {
   }

@@ -22,6 +22,8 @@ class LogRelay {
   bool Relay();
   // Passes on the rest and deletes the file. Returns its last lines. REQUIRES: nothing writes to it.
   std::string Finish();
+  // Passes on what is there now, and returns the last lines.
+  std::string LastLines();
 
  private:
   void Emit();

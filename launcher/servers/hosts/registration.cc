@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "control/servers/manager_report.h"
 #include "control/servers/server_wait.h"
 #include "control/upgrade.h"
@@ -69,6 +70,16 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   return spec;
 }
 
+absl::Status CheckReplicasFit(const Launcher& launcher, int replicas) {
+  if (replicas == 0) return absl::OkStatus();
+  const size_t hosts = launcher.record().deployment.hosts.size();
+  if (static_cast<size_t>(replicas) > hosts) {
+    return control::WrongUsage({absl::StrCat(replicas, " replicas do not fit on ", hosts, " hosts"),
+                                "each host runs at most one", absl::StrCat("--replicas ", hosts)});
+  }
+  return control::RequireLevel(launcher.cluster(), kClonesOnHostsLevel, "a replica on hosts");
+}
+
 // Concurrent commands may choose the same ports, and at least one of them sees that afterwards.
 absl::Status LeaveSharedPorts(const control::Cluster& cluster, const ServerRequest& request,
                               const control::PortRange& range, SpecChange& change) {
@@ -107,6 +118,7 @@ absl::StatusOr<ServerSpec> ReadSpecToReplace(const control::Cluster& cluster,
 absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerRequest& request) {
   const std::string& volume = request.volume;
   const control::Cluster cluster = launcher.cluster();
+  RETURN_IF_ERROR(CheckReplicasFit(launcher, request.endpoint.replicas.value_or(0)));
   const control::ClonePolicy policy = launcher.record().deployment.Clones();
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());

@@ -46,10 +46,10 @@ std::string CandidateMountPoint(const CandidateOptions& options, const Serving& 
 }
 
 std::vector<std::string> StandbyMountCommand(const CandidateOptions& options, const Engine& engine,
-                                             const Serving& serving, const std::string& bin_dir) {
+                                             const Serving& serving) {
   const bool is_ipv6 = options.advertise.find(':') != std::string::npos;
   std::vector<std::string> command = {
-      "/usr/bin/setpriv", "--pdeathsig=TERM", bin_dir + "/hexad-mount",
+      "/usr/bin/setpriv", "--pdeathsig=TERM", options.bin_dir + "/hexad-mount",
       "--standby",        "--lease",          "--private"};
   const auto add = [&command](const char* flag, const std::string& value) {
     if (!value.empty()) command.insert(command.end(), {flag, value});
@@ -74,14 +74,19 @@ MountFiles MountFilesOf(const CandidateOptions& options) {
   return {.log = options.state_dir + "/server.log", .epoch = options.state_dir + "/epoch"};
 }
 
+// A register names no path.
+process::CacheSettings CacheOnHost(const CandidateOptions& options,
+                                   const control::ServerSpec& spec) {
+  return options.cache.With({spec.cache.memory, spec.cache.disk}).OrInDirectory(options.state_dir);
+}
+
 std::string PublicListenHost(const CandidateOptions& options) {
   const bool has_ipv6 = access("/proc/net/if_inet6", F_OK) == 0;
   return AdvertisedLoopback(options).value_or(has_ipv6 ? "[::]" : "0.0.0.0");
 }
 
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
-                                                            const control::ServerSpec& spec,
-                                                            const std::string& bin_dir) {
+                                                            const control::ServerSpec& spec) {
   const auto found = EngineOf({.volume = options.volume, .spec = spec});
   if (!found.ok()) return found.status();
   const Engine& engine = **found;
@@ -94,6 +99,7 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.port = spec.server_port();
   serving.has_pool = spec.endpoint.pool;
   serving.has_public_endpoint = spec.endpoint.exists();
+  if (spec.endpoint.exists()) serving.replicas = 0;  // each start replaces them, so no slot is kept
   serving.options = spec.options;
   serving.secrets_dir = options.secrets_dir;
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
@@ -104,12 +110,10 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   if (error) return absl::ErrnoToStatus(error.value(), "cannot prepare " + options.state_dir);
   const auto script = CommandToServe(engine, serving);
   if (!script.ok()) return script.status();
-  std::vector<std::string> command = StandbyMountCommand(options, engine, serving, bin_dir);
+  std::vector<std::string> command = StandbyMountCommand(options, engine, serving);
   command.insert(command.end(), {"--listen", MountListenAddress(options, spec)});
   if (spec.use_reserve) command.emplace_back("--use-reserve");
-  const process::CacheSettings sizes{spec.cache.memory,
-                                     spec.cache.disk};  // a register names no path
-  options.cache.With(sizes).OrInDirectory(options.state_dir).AppendFlagsTo(command);
+  CacheOnHost(options, spec).AppendFlagsTo(command);
   command.emplace_back("--");
   command.insert(command.end(), script->begin(), script->end());
   auto mount = Spawn({.argv = command, .log_file = files.log, .directory = options.state_dir});

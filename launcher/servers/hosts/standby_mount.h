@@ -12,13 +12,14 @@
 namespace hexad::launcher {
 
 MountFiles MountFilesOf(const CandidateOptions& options);
+process::CacheSettings CacheOnHost(const CandidateOptions& options,
+                                   const control::ServerSpec& spec);
 // The HOST of a listen address: all addresses, unless the candidate advertises a loopback address.
 std::string PublicListenHost(const CandidateOptions& options);
 
 // The mount gets SIGTERM when the calling thread exits. REQUIRES: the candidate's last mount has exited.
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
-                                                            const control::ServerSpec& spec,
-                                                            const std::string& bin_dir);
+                                                            const control::ServerSpec& spec);
 // Whether the mount has acquired the volume and its lease, now or earlier.
 bool HasTakenOver(const ServerProcess& run);
 

@@ -47,7 +47,7 @@ absl::Status PostgresSession::Connect() {
   if (connection_ != nullptr) return absl::OkStatus();
   is_starting_ = false;
   const std::string port = absl::StrCat(server_.port);
-  const std::array<std::array<const char*, 2>, 12> parameters = {
+  const std::array<std::array<const char*, 2>, 13> parameters = {
       {{"host", server_.host.c_str()},
        {"port", port.c_str()},
        {"user", server_.user.empty() ? "postgres" : server_.user.c_str()},
@@ -57,6 +57,8 @@ absl::Status PostgresSession::Connect() {
        {"application_name", "hexad-supervisor"},
        {"options", kPostgresSessionOptions},
        {"sslmode", "prefer"},
+       // That needs TLS, and proves that the server knows the password.
+       {"channel_binding", server_.authority.empty() ? "prefer" : "require"},
        {"gssencmode", "disable"},
        {"target_session_attrs", "any"},
        {nullptr, nullptr}}};

@@ -61,7 +61,10 @@ class RedisReplication final : public Replication {
       : options_(std::move(options)),
         login_(WithRedisPassword(options_)),
         primary_(login_),
-        standby_({.port = options_.port, .user = login_.user, .password = login_.password}) {}
+        standby_({.port = options_.port,
+                  .user = login_.user,
+                  .password = login_.password,
+                  .authority = login_.authority}) {}
 
   absl::StatusOr<std::optional<ReplicaSource>> Prepare() override {
     auto users = primary_.Call({"ACL", "LIST"});

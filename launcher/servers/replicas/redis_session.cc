@@ -1,15 +1,20 @@
 #include "launcher/servers/replicas/redis_session.h"
 
 #include <hiredis/hiredis.h>
+#include <openssl/ssl.h>
 
+#include <array>
 #include <chrono>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 
 void RedisSession::Disconnect::operator()(redisContext* context) const { redisFree(context); }
+void RedisSession::Disconnect::operator()(ssl_st* tls) const { SSL_free(tls); }
 
 absl::StatusOr<RedisSession::Lines> RedisSession::Call(const Lines& words) {
   if (context_ == nullptr) {
@@ -36,9 +41,43 @@ absl::Status RedisSession::Connect() {
   if (context_->err != 0 || redisSetTimeout(context_.get(), timeout) != REDIS_OK) {
     return Fail(absl::UnavailableError(context_->errstr));
   }
+  if (!server_.authority.empty()) RETURN_IF_ERROR(StartTls());
   if (server_.password.empty()) return absl::OkStatus();
   return Exchange({"AUTH", server_.user.empty() ? "default" : server_.user, server_.password})
       .status();
+}
+
+// A host's own replica is on loopback, which its certificate does not name.
+absl::Status RedisSession::StartTls() {
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> settings(SSL_CTX_new(TLS_client_method()),
+                                                                   SSL_CTX_free);
+  if (settings != nullptr &&
+      SSL_CTX_load_verify_file(settings.get(), server_.authority.c_str()) == 1)
+    tls_.reset(SSL_new(settings.get()));
+  if (tls_ == nullptr) return Fail(absl::UnavailableError("cannot load " + server_.authority));
+  SSL_set_verify(tls_.get(), SSL_VERIFY_PEER, nullptr);
+  if ((server_.host == "127.0.0.1" || SSL_set1_host(tls_.get(), server_.host.c_str()) == 1) &&
+      SSL_set_fd(tls_.get(), context_->fd) == 1 && SSL_connect(tls_.get()) == 1) {
+    return absl::OkStatus();
+  }
+  return Fail(absl::UnavailableError(
+      absl::StrCat("the TLS handshake failed; certificate check: ",
+                   X509_verify_cert_error_string(SSL_get_verify_result(tls_.get())))));
+}
+
+void* RedisSession::ExchangeOverTls(const Lines& words) {
+  std::string request = absl::StrCat("*", words.size(), "\r\n");
+  for (const std::string& word : words)
+    absl::StrAppend(&request, "$", word.size(), "\r\n", word, "\r\n");
+  size_t bytes = 0;
+  if (SSL_write_ex(tls_.get(), request.data(), request.size(), &bytes) != 1) return nullptr;
+  void* reply = nullptr;
+  std::array<char, 4'096> buffer{};
+  while (reply == nullptr && SSL_read_ex(tls_.get(), buffer.data(), buffer.size(), &bytes) == 1 &&
+         redisReaderFeed(context_->reader, buffer.data(), bytes) == REDIS_OK &&
+         redisReaderGetReply(context_->reader, &reply) == REDIS_OK) {
+  }
+  return reply;
 }
 
 absl::StatusOr<RedisSession::Lines> RedisSession::Exchange(const Lines& words) {
@@ -49,10 +88,13 @@ absl::StatusOr<RedisSession::Lines> RedisSession::Exchange(const Lines& words) {
     lengths.push_back(word.size());
   }
   const std::unique_ptr<redisReply, decltype(&freeReplyObject)> reply(
-      static_cast<redisReply*>(redisCommandArgv(context_.get(), static_cast<int>(words.size()),
-                                                starts.data(), lengths.data())),
+      static_cast<redisReply*>(tls_ != nullptr ? ExchangeOverTls(words)
+                                               : redisCommandArgv(context_.get(),
+                                                                  static_cast<int>(words.size()),
+                                                                  starts.data(), lengths.data())),
       freeReplyObject);
-  if (reply == nullptr) return Fail(absl::UnavailableError(context_->errstr));
+  if (reply == nullptr)
+    return Fail(absl::UnavailableError(tls_ != nullptr ? "it does not respond" : context_->errstr));
   const auto text = [](const redisReply& part) {
     return part.str == nullptr ? std::string() : std::string(part.str, part.len);
   };
@@ -69,6 +111,7 @@ absl::StatusOr<RedisSession::Lines> RedisSession::Exchange(const Lines& words) {
 }
 
 absl::Status RedisSession::Fail(absl::Status why) {
+  tls_.reset();
   context_.reset();
   return why;
 }

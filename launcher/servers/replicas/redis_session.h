@@ -12,6 +12,7 @@
 #include "launcher/servers/replicas/replication.h"
 
 struct redisContext;
+struct ssl_st;
 
 namespace hexad::launcher {
 
@@ -30,15 +31,19 @@ class RedisSession {
  private:
   struct Disconnect {
     void operator()(redisContext* context) const;
+    void operator()(ssl_st* tls) const;
   };
 
   absl::Status Connect();
+  absl::Status StartTls();
+  void* ExchangeOverTls(const Lines& words);  // a redisReply, or null
   absl::StatusOr<Lines> Exchange(const Lines& words);
   absl::Status Fail(absl::Status why);
 
   const PrimaryAccess server_;
   const control::Millis timeout_;
   std::unique_ptr<redisContext, Disconnect> context_;
+  std::unique_ptr<ssl_st, Disconnect> tls_;  // Debian 12's hiredis has no TLS
 };
 
 }  // namespace hexad::launcher

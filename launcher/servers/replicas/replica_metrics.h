@@ -1,11 +1,15 @@
-// Prometheus metrics of a local cluster's replicas (docs/guides/replicas.md). The endpoint process serves them.
+// Prometheus metrics of replicas (docs/guides/replicas.md).
 #pragma once
 
+#include "control/servers/replica_status.h"
 #include "launcher/cluster_dir.h"
 #include "metrics/metrics_server.h"
 
 namespace hexad::launcher {
 
+void AddReplicaSamples(const std::string& volume, const control::ReplicaStatus& status,
+                       metrics::MetricsServer::Families& families);
+// Of a local cluster, whose endpoint process serves them.
 void AddReplicaMetrics(const ClusterDir& dir, const std::string& volume,
                        metrics::MetricsServer::Families& families);
 

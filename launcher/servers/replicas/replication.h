@@ -24,6 +24,7 @@ struct PrimaryAccess {
   std::string user = {};
   std::string password = {};
   std::string login_help = {};  // what to do if the primary rejects that login
+  std::string authority = {};   // the path of ca.crt, if the server requires TLS
 };
 
 struct ReplicationOptions {

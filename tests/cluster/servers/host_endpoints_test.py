@@ -155,7 +155,7 @@ class HostEndpointsTest(HostedTest):
 
     def test_every_host_leads_to_the_server(self):
         self.hexad("up")
-        self.assertIn("on hosts", self.hexad("postgres", "--replicas", "1", code=USAGE))
+        self.assertIn("on 3 hosts", self.hexad("postgres", "--replicas", "4", code=USAGE))
         self.assertIn("any host takes clients", self.hexad("postgres", "--pool"))
         self.check_pool_logins()
         self.check_pool_hides_a_backtrack()

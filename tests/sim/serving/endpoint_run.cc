@@ -233,6 +233,7 @@ class EndpointWorld {
 Verdict RunEndpoint(uint64_t seed, const World::Narrate& narrate, CaseCounts& counts) {
   StandaloneRun run("I30 endpoint", narrate);
   EndpointWorld(seed, run, counts).Run();
+  RunReplicaLeases(seed, run, counts);
   return run.verdict();
 }
 

@@ -19,4 +19,7 @@ using CaseCounts = std::map<std::string, uint64_t>;
 void CountOverlayCases(uint64_t seed, CaseCounts& counts);
 void CountEndpointCases(uint64_t seed, CaseCounts& counts);
 
+class StandaloneRun;
+void RunReplicaLeases(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
+
 }  // namespace hexad::sim

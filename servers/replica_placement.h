@@ -1,0 +1,16 @@
+// Decides which hosts run a server's replicas. Each host computes that from the same reports. While
+// they disagree, two may run one replica, which only costs it a restart. No clock or I/O.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "control/servers/candidates.h"
+
+namespace hexad::servers {
+
+// The index of the replica that `host` should run, from 1; 0 for none. Standbys come before the
+// active host, and a replica stays where it is if it can.
+int PlaceReplica(std::vector<control::Candidate> hosts, const std::string& host, int replicas);
+
+}  // namespace hexad::servers
