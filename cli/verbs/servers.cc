@@ -278,6 +278,13 @@ void AddCandidateOptions(CLI::App& verb, launcher::CandidateOptions& options) {
       "Address of the mount's gRPC service (default: any port)");
   add("--metrics", "HOST:PORT", options.metrics,
       "Serve Prometheus metrics here, and the mount's at PORT + 100");
+  verb.add_option("--forward-port", options.forward_port,
+                  "Also lead to the active server from this port, for a load balancer")
+      ->type_name("PORT")
+      ->check(CLI::Range(1, 65535))
+      ->group(kGroup)
+      ->needs(topology)
+      ->needs("VOLUME");
   for (CLI::Option* flag : process::AddCacheFlags(verb, options.cache, kGroup))
     flag->needs(topology);
 }

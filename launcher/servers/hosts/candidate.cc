@@ -19,6 +19,7 @@
 #include "launcher/servers/hosts/host_check.h"
 #include "launcher/servers/hosts/host_endpoint.h"
 #include "launcher/servers/hosts/log_relay.h"
+#include "launcher/servers/hosts/service_port.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/lease_return.h"
 #include "launcher/servers/mount_exit.h"
@@ -52,12 +53,13 @@ std::string ReadAllServerSecrets(const CandidateOptions& options) {
 class HostSite final : public servers::ServerSite {
  public:
   HostSite(CandidateOptions options, LauncherOptions launcher, control::Connections nodes,
-           CandidateMetrics& metrics, CloneLink* clone)
+           CandidateMetrics& metrics, CloneLink* clone, ServicePort* service)
       : options_(std::move(options)),
         launcher_(std::move(launcher)),
         nodes_(std::move(nodes)),
         metrics_(metrics),
-        clone_(clone) {
+        clone_(clone),
+        service_(service) {
     if (clone_ != nullptr) Warn("manager", clone_->TakeListeners(endpoint_.listeners()));
     Warn("signals", WatchMountExits());
   }
@@ -193,6 +195,7 @@ class HostSite final : public servers::ServerSite {
     }
     endpoint_.Step(spec_, own, MonotonicMillis());
     Warn("endpoint", endpoint_.problem());
+    if (service_ != nullptr) Warn("service", service_->Step(spec_, MonotonicMillis()));
     seen.should_run = endpoint_.delays_stop() || (seen.should_run && endpoint_.may_run());
     if (endpoint_.delays_stop()) seen.run_generation = seen.generation;
   }
@@ -339,7 +342,8 @@ class HostSite final : public servers::ServerSite {
   const control::Connections nodes_;
   CandidateMetrics& metrics_;
   prometheus::Counter& failures_ = metrics_.Failures(options_.volume);
-  CloneLink* const clone_;  // null unless a clone manager runs this candidate
+  CloneLink* const clone_;      // null unless a clone manager runs this candidate
+  ServicePort* const service_;  // may be null
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
@@ -376,7 +380,11 @@ absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launc
   }
   auto metrics = CandidateMetrics::Start(options.metrics);
   if (!metrics.ok()) return metrics.status();
-  HostSite site(options, launcher, host.nodes, **metrics, clone ? &*clone : nullptr);
+  std::unique_ptr<ServicePort> service;
+  if (options.forward_port != 0) {
+    ASSIGN_OR_RETURN(service, ServicePort::Open(options, host.nodes));
+  }
+  HostSite site(options, launcher, host.nodes, **metrics, clone ? &*clone : nullptr, service.get());
   return servers::Supervisor(site, options.check, MonotonicMillis).Run([&] {
     return launcher.interrupted() || (clone && clone->is_finished());
   });

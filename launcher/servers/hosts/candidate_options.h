@@ -24,6 +24,7 @@ struct CandidateOptions {
   std::string metrics = {};      // HOST:PORT; empty: none
   servers::StartCheck::Function check = {};
   process::CacheSettings cache = {};  // the server's own sizes override these
+  int forward_port = 0;               // of a ServicePort; 0: none
   std::string bin_dir = {};
   bool is_clone = false;  // the other options are those of its clone manager
 };

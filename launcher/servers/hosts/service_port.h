@@ -1,0 +1,35 @@
+// `hexad serve --forward-port`: one more port that leads to the active server from every host, for a
+// load balancer such as a Kubernetes Service. It needs no change of the spec. Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "compute/endpoint/forwarder.h"
+#include "control/servers/candidate_watch.h"
+#include "launcher/servers/hosts/candidate_options.h"
+
+namespace hexad::launcher {
+
+class ServicePort {
+ public:
+  static absl::StatusOr<std::unique_ptr<ServicePort>> Open(const CandidateOptions& options,
+                                                           const control::Connections& nodes);
+  ServicePort(const CandidateOptions& options, const control::Connections& nodes,
+              std::unique_ptr<endpoint::Forwarder> forwarder);
+
+  // Clients wait while no host serves.
+  absl::Status Step(const control::ServerSpec& spec, control::Millis now);
+
+ private:
+  const control::Candidate self_;
+  control::CandidateWatch watch_;
+  const std::unique_ptr<endpoint::Forwarder> forwarder_;
+  endpoint::Endpoint endpoint_{*forwarder_, {}};
+  endpoint::Backend backend_;  // the last that got clients
+  absl::Status offered_;
+  control::Millis retry_at_{};
+};
+
+}  // namespace hexad::launcher
