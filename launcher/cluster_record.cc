@@ -28,6 +28,10 @@ control::ClonePolicy Deployment::Clones() const {
   return policy;
 }
 
+std::optional<control::Pod> Deployment::FirstPod() const {
+  return hosts.empty() ? std::nullopt : control::PodOf(hosts.front().name);
+}
+
 std::string HostRecord::Address(int port) const {
   const bool ipv6 = name.find(':') != std::string::npos;
   return ipv6 ? absl::StrCat("[", name, "]:", port) : absl::StrCat(name, ":", port);

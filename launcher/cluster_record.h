@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "control/base/host_commands.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
 #include "control/servers/clone_policy.h"
@@ -73,6 +74,7 @@ struct Deployment {
   control::PortRange clone_ports = {};
 
   control::ClonePolicy Clones() const;
+  std::optional<control::Pod> FirstPod() const;  // if the Helm chart runs it
 };
 
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the

@@ -10,7 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
 #include "control/base/explain.h"
+#include "control/base/host_commands.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
@@ -29,6 +31,7 @@ enum class OnHosts : uint8_t {
   kLocalOnly,  // `text` says what to do instead
   kReplaced,   // `text` has the words of the subcommand to run instead
   kAddHost,
+  kWipe,
 };
 
 struct SubcommandRow {
@@ -99,7 +102,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"resume", OnHosts::kSystemd, "systemctl kill -s CONT"},
     {"restart", OnHosts::kSystemd, "systemctl restart"},
     {"down", OnHosts::kLocalOnly, "on each host: systemctl stop 'hexad-*'"},
-    {"wipe", OnHosts::kLocalOnly, "follow \"Replace a disk\" in docs/guides/deploy.md"},
+    {"wipe", OnHosts::kWipe},
     {"sql", OnHosts::kReplaced, "postgres",
      "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
     {"cut", OnHosts::kReplaced, kTestCluster},
@@ -165,6 +168,44 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
   return absl::StrCat("for a server, on its host: ", command, " 'hexad-*@", volume, "'");
 }
 
+// It deletes nothing, and first checks that the other zones have everything.
+std::string WipeCommand(const launcher::ClusterRecord& record, const std::string& node) {
+  const launcher::HostRecord* host = record.HostOf(node);
+  if (host == nullptr || record.FindNode(node) == nullptr)
+    return "name one node, or see \"Replace a disk\" in docs/guides/deploy.md";
+  std::string others;
+  for (const launcher::NodeRecord& other : record.nodes) {
+    if (other.az != host->az) absl::StrAppend(&others, " ", other.id);
+  }
+  const std::string steps = absl::Substitute(
+      "systemctl stop hexad-node@$0 && mv -T /var/lib/hexad/$0 /var/lib/hexad/$0.old && "
+      "systemctl start hexad-node@$0",
+      node);
+  return absl::StrCat("printf '%s\\n'", others, " | xargs -I NODE ",
+                      control::Command({"status", "--wait", "--node", "NODE"}), " && ssh ",
+                      control::Quoted("root@" + host->name), " ", control::Quoted(steps));
+}
+
+// For a subcommand that would need systemd, or a change of the bundles.
+std::string KubernetesCommand(const launcher::ClusterRecord& record, const control::Pod& first,
+                              std::string_view path, const std::string& target) {
+  if (path == "init") return first.HelmUpgrade("-f VALUES") + ", with its servers or clones";
+  if (path == "down") return first.HelmUpgrade("--set recovery=true") + " stops all but the nodes";
+  if (path == "cert") return first.Kubectl("get secret " + first.release() + "-writer-tls -o yaml");
+  if (path.starts_with("node "))
+    return "see Limits in docs/guides/kubernetes.md: the chart has six nodes";
+  if (path == "pause" || path == "resume")
+    return control::Command(absl::StrSplit(kTestCluster, ' '));
+  const launcher::HostRecord* host = record.HostOf(target);
+  const auto pod = host == nullptr ? std::nullopt : control::PodOf(host->name);
+  const std::string name = pod ? pod->name : "POD";
+  if (path == "logs") return first.Kubectl("logs --all-containers " + name);
+  if (path != "wipe") return first.Kubectl("delete pod " + name);
+  return absl::StrCat(first.Kubectl("delete statefulset " + first.service + " --cascade=orphan"),
+                      " && ", first.Kubectl(absl::StrCat("delete pod/", name, " pvc/data-", name)),
+                      " && ", first.HelmUpgrade("--wait"));
+}
+
 // The subcommand's path, and its first positional argument if it has one.
 std::vector<std::string> ParsedWords(const CLI::App& app) {
   std::vector<std::string> words;
@@ -194,12 +235,17 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
                                           const std::vector<std::string>& words) {
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr || std::ranges::count(words, "--dir") != 0) return std::nullopt;
-  if (row->handling == OnHosts::kLocalOnly) return row->text;
   if (row->handling == OnHosts::kReplaced) return control::Command(absl::StrSplit(row->text, ' '));
-  if (row->handling == OnHosts::kSystemd) {
-    return SystemdCommand(dir, row->text, words.size() > 1 ? words[1] : "");
-  }
-  if (row->handling != OnHosts::kAddHost) return std::nullopt;
+  const std::string target = words.size() > 1 ? words[1] : "";
+  std::optional<std::string> instead;
+  if (row->handling == OnHosts::kLocalOnly) instead = row->text;
+  if (row->handling == OnHosts::kSystemd) instead = SystemdCommand(dir, row->text, target);
+  if (row->handling == OnHosts::kWipe) instead = WipeCommand(dir.record(), target);
+  const bool needs_bundles = row->path == "init" || row->path == "cert" ||
+                             row->path == "node add" || row->path == "node remove";
+  if (const auto pod = dir.record().deployment.FirstPod(); pod && (instead || needs_bundles))
+    return KubernetesCommand(dir.record(), *pod, row->path, target);
+  if (row->handling != OnHosts::kAddHost) return instead;
   const bool has_zone = words.size() > 2 && words[words.size() - 2] == "--az";
   return control::Command({"init", "--hosts",
                            absl::StrCat(launcher::FormatHostList(dir.record().deployment.hosts),
@@ -215,6 +261,11 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
     return control::Refused({"this subcommand does not support a cluster on hosts", "", ""});
   }
   if (auto instead = InsteadOnHosts(*dir, words)) {
+    if (dir->record().deployment.FirstPod()) {
+      return control::Refused(
+          {absl::StrCat("hexad ", std::string(row->path), " does not apply on Kubernetes"), "",
+           *std::move(instead)});
+    }
     return control::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
                                           directory, ", a cluster on hosts"),
                              row->why, *std::move(instead)});

@@ -13,6 +13,7 @@
 #include "cli/table.h"
 #include "compute/place_text.h"
 #include "control/base/explain.h"
+#include "control/base/host_commands.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/runner_name.h"
 
@@ -77,7 +78,7 @@ class JobDescriber {
 
   std::string LogCommand(const JobReport& report) const {
     if (report.runner == control::kLocalRunner) return Command({"logs", launcher::kRunner});
-    return absl::StrCat("on ", report.runner, ": journalctl -u hexad-runner");
+    return control::LogCommandOn(report.runner, "hexad-runner");
   }
 
   void Fail(const std::string& state, Story story) {

@@ -203,6 +203,8 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
 }
 
 std::string ServeCommand(const launcher::Launcher& launcher) {
+  if (const auto pod = launcher.record().deployment.FirstPod())
+    return pod->HelmUpgrade("--set recovery=false --wait");
   return (launcher.record().on_hosts() ? "hexad join on each host, then " : "") +
          control::Command({"up"});
 }

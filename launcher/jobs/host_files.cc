@@ -5,10 +5,12 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
+#include "control/base/host_commands.h"
 
 namespace hexad::launcher {
 namespace {
@@ -53,6 +55,21 @@ std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
   return files;
 }
 
+// The chart mounts one Secret for each directory.
+std::vector<std::string> SecretCommands(const control::JobSpec& spec, const control::Pod& pod) {
+  std::map<std::string, std::string> directories;
+  for (const HostFile& file : HostFilesOf(spec)) {
+    const std::filesystem::path path = file.to;
+    absl::StrAppend(&directories[path.parent_path()], " --from-file=", path.filename().string());
+  }
+  std::vector<std::string> commands;
+  for (const auto& [directory, files] : directories) {
+    commands.push_back(pod.Kubectl("create secret generic SECRET" + files));
+    commands.push_back(pod.HelmUpgrade("--set jobs.secrets." + directory + "=SECRET"));
+  }
+  return commands;
+}
+
 }  // namespace
 
 control::JobSpec WithHostFiles(control::JobSpec spec, const std::string& directory) {
@@ -92,6 +109,8 @@ absl::Status CheckHostFiles(const control::JobSpec& spec, const std::string& dir
 
 std::vector<std::string> CopyCommands(const control::JobSpec& spec,
                                       const std::vector<std::string>& hosts) {
+  if (const auto pod = control::PodOf(hosts.empty() ? "" : hosts.front()))
+    return SecretCommands(spec, *pod);
   std::vector<std::string> commands;
   if (const control::MirrorSpec* mirror = spec.mirror()) {
     for (const control::Peer& peer : mirror->peers) {

@@ -209,7 +209,7 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   }
   if (hosts.empty()) hosts.emplace_back("HOST");
   std::vector<std::string> steps = CopyCommands(*job.spec, hosts);
-  for (size_t i = 0; i < hosts.size() && !is_unable; ++i) {
+  for (size_t i = 0; i < hosts.size() && !is_unable && !control::PodOf(hosts[i]); ++i) {
     steps.push_back(absl::StrCat("ssh ", control::Quoted("root@" + hosts[i]),
                                  " systemctl enable --now hexad-runner"));
   }

@@ -12,6 +12,20 @@
 #include "control/servers/manager_report.h"
 
 namespace hexad::launcher {
+namespace {
+
+// Without a quorum, no register can tell them.
+std::string StopWritersCommand(const Deployment& deployment) {
+  if (const auto pod = deployment.FirstPod())
+    return pod->HelmUpgrade("--set recovery=true") + ", which takes up to two minutes";
+  std::string units = "hexad-compute hexad-runner hexad-clones";
+  for (const HostedServer& server : deployment.servers)
+    absl::StrAppend(&units, " hexad-server@", server.volume);
+  return absl::StrCat("on each host: systemctl disable --now ", units,
+                      " && systemctl stop 'hexad-clone@*'");
+}
+
+}  // namespace
 
 absl::Status CheckHostWritersStopped(const LocalCluster& local) {
   constexpr control::Millis kTimeout{2'000};
@@ -32,15 +46,10 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
     }
   }
   if (running.empty()) return absl::OkStatus();
-  std::string units = "hexad-compute hexad-runner hexad-clones";
-  for (const HostedServer& server : local.record().deployment.servers) {
-    absl::StrAppend(&units, " hexad-server@", server.volume);
-  }
   return control::Refused({"writers must be stopped during a recovery",
                            "still running: " + absl::StrJoin(running, ", "),
-                           absl::StrCat("on each host: systemctl disable --now ", units,
-                                        " && systemctl stop 'hexad-clone@*'; also stop any other "
-                                        "server or mount, then wait 3 s")});
+                           StopWritersCommand(local.record().deployment) +
+                               "; also stop any other server or mount, then wait 3 s"});
 }
 
 absl::Status CheckHostNodesRun(const control::Plan& plan) {

@@ -89,6 +89,24 @@ TEST_F(AdminDirectory, LocalSubcommandsNameTheHostAndTheUnit) {
   }
 }
 
+TEST_F(AdminDirectory, AWipeChecksTheOtherZonesAndKeepsTheData) {
+  EXPECT_THAT(
+      Instead("wipe n3"),
+      testing::AllOf(HasSubstr(" n1 n2 n5 n6 | xargs -I NODE hexad status --wait --node NODE"),
+                     HasSubstr("&& ssh root@h2 'systemctl stop hexad-node@n3 && mv -T ")));
+}
+
+TEST_F(AdminDirectory, OnKubernetesTheCommandsAreThoseOfKubectlAndHelm) {
+  ASSERT_TRUE(launcher::InitDirectory(directory(),
+                                      {.rename = "h1=my-db-node-1.my-db-node.shop.svc.test"}, false)
+                  .ok());
+  EXPECT_EQ(Instead("restart n1"), "kubectl -n shop delete pod my-db-node-1");
+  EXPECT_THAT(Instead("wipe n1"), HasSubstr("pvc/data-my-db-node-1"));
+  EXPECT_THAT(Instead("init"), HasSubstr("helm -n shop upgrade my-db CHART"));
+  EXPECT_THAT(Instead("node remove n1"), HasSubstr("six nodes"));
+  EXPECT_TRUE(Check("restart postgres").ok());
+}
+
 TEST_F(AdminDirectory, AnUnusableCertificateIsReportedFirstAndInitStillRuns) {
   std::filesystem::resize_file(directory() + "/admin/tls.crt", 0);
   const control::Story story = control::StoryOf(Check("status"));
