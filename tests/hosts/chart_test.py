@@ -88,11 +88,35 @@ class Chart(unittest.TestCase):
         placement = {"nodeSelector": {"disk": HOSTILE[3]}, "tolerations": [{"operator": "Exists"}],
                      "affinity": {"nodeAffinity": {}}, "priorityClassName": "123"}
         plain, placed = pods(), pods(**placement, podLabels={"team": "no", "app.kubernetes.io/name": "other"})
-        self.assertEqual(len(placed), 4)
+        self.assertEqual(len(placed), 5)
         for before, after in zip(plain, placed):
             self.assertEqual(after["spec"], before["spec"] | placement)
             self.assertEqual(after["metadata"]["labels"], before["metadata"]["labels"] | {"team": "no"})
         self.assertEqual(pods(podLabels=None, **dict.fromkeys(placement)), plain)  # as with --reuse-values
+
+    def test_only_the_runners_and_the_administrator_get_a_backups_key(self):
+        objects = self.render(generateSecrets=False, jobs={"secrets": {"backup-shop": "123", "mirror-shop/east": "no"}})
+
+        def holders(secret):
+            return {name for (kind, name), item in objects.items() if kind in ("StatefulSet", "Deployment")
+                    for volume in item["spec"]["template"]["spec"]["volumes"]
+                    if volume.get("secret", {}).get("secretName") == secret}
+        self.assertEqual(holders("123"), {"db-runner", "db-admin"})
+        self.assertEqual(holders("no"), {"db-runner", "db-admin", "db-shop", "db-clones"})
+        self.assertNotEqual(self.helm("template", "db", jobs={"secrets": {"backup-a/../x": "key"}}).returncode, 0)
+
+    def test_a_recovery_stops_the_writers_and_restarts_no_node(self):
+        before, after = (self.render(generateSecrets=False, jobs={"secrets": {"backup-shop": "key"}}, recovery=value)
+                         for value in (False, True))
+        for kept in (("StatefulSet", "db-node"), ("Deployment", "db-admin")):
+            self.assertEqual(after.pop(kept), before[kept])
+        self.assertEqual([item["spec"]["replicas"] for (kind, _), item in after.items() if kind == "StatefulSet"],
+                         [0] * 4)
+
+    def test_the_values_of_the_last_release_need_no_new_image(self):
+        objects = self.render(generateSecrets=False, **dict.fromkeys(["activeService", "clones", "jobs", "recovery"]))
+        self.assertEqual({name for kind, name in objects if kind == "StatefulSet"}, {"db-node", "db-shop", "db-true"})
+        self.assertNotIn("--forward-port", str(objects))
 
     def test_conflicts_are_refused(self):
         self.assert_refused("zones", zones=ZONES[:2])

@@ -12,6 +12,21 @@ storage: 100Gi
 servers:
   - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
 
+# Adds the Service RELEASE-VOLUME-active for each server: one address that leads to its active pod.
+activeService: true
+
+# The pods that serve clones and restores of those volumes; 0 for none.
+clones:
+  replicas: 3
+
+# With a Secret here, three pods run backups and mirrors (docs/guides/kubernetes.md).
+jobs:
+  secrets: {} # backup-VOLUME: NAME, or mirror-VOLUME/PEER: NAME
+  archiveClaim: "" # a ReadWriteMany claim for archives in /archive, instead of S3
+
+# Stops everything that writes, for `hexad recover`.
+recovery: false
+
 # With false, you provide the Secrets (docs/guides/kubernetes.md).
 generateSecrets: true
 # Serves /metrics on the pods' addresses, without authentication.
@@ -27,7 +42,11 @@ podLabels: {}
 
 # A change restarts the storage nodes, one at a time.
 nodeAnnotations: {}
+# An empty one gets the small requests of templates/_pods.tpl.
 resources:
   node: {}
   compute: {}
   server: {}
+  clones: {}
+  runner: {}
+  admin: {}

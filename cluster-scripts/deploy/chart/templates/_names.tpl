@@ -11,6 +11,8 @@
 {{- include "hexad.claim" (list $taken (print "zone " .name)) }}
 {{- include "hexad.claim" (list $taken (print "storage class " .storageClass)) }}
 {{- end }}
+{{- if (.Values.clones).replicas }}{{ include "hexad.claim" (list $taken "volume clones") }}{{ end }}
+{{- if (.Values.jobs).secrets }}{{ include "hexad.claim" (list $taken "volume runner") }}{{ end }}
 {{- range .Values.servers }}
 {{- if regexMatch "^(main|node|admin|(n|compute)[0-9]*)$" .volume }}
 {{- fail (printf "the volume name %s is reserved; choose another one" .volume) }}
@@ -19,6 +21,7 @@
 {{- fail (printf "port %d is reserved for Hexad; choose another one" (int .port)) }}
 {{- end }}
 {{- include "hexad.claim" (list $taken (print "volume " .volume)) }}
+{{- if $.Values.activeService }}{{ include "hexad.claim" (list $taken (print "volume " .volume "-active")) }}{{ end }}
 {{- include "hexad.claim" (list $taken (print "port " (int .port))) }}
 {{- end }}
 {{- end }}
@@ -29,7 +32,7 @@
 {{- $_ := set (first .) (last .) true }}
 {{- end }}
 
-{{/* (list ROOT COMPONENT): the full name of a Service. A component is node, admin or a server's volume. */}}
+{{/* (list ROOT COMPONENT): the full name of a Service. A component is node, admin, clones, runner or a server's volume. */}}
 {{- define "hexad.service" }}
 {{- $root := first . }}
 {{- printf "%s-%s.%s.svc.%s" $root.Release.Name (last .) $root.Release.Namespace $root.Values.clusterDomain }}
@@ -43,42 +46,6 @@
 {{/* (list ROOT COMPONENT) */}}
 {{- define "hexad.labels" }}
 {{- dict "app.kubernetes.io/name" "hexad" "app.kubernetes.io/instance" (first .).Release.Name "app.kubernetes.io/component" (last .) | toJson }}
-{{- end }}
-
-{{- define "hexad.metricsHost" }}{{ if .Values.exposeMetrics }}0.0.0.0{{ else }}127.0.0.1{{ end }}{{ end }}
-
-{{- define "hexad.pod" -}}
-automountServiceAccountToken: false
-enableServiceLinks: false
-imagePullSecrets: [{{ range .Values.imagePullSecrets }}{name: {{ quote . }}}, {{ end }}]
-{{- range $name, $value := pick .Values "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-{{- if $value }}
-{{ $name }}: {{ toJson $value }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{/* (list ROOT COMPONENT): the user's labels cannot replace those that select the pod. */}}
-{{- define "hexad.podLabels" }}
-{{- merge (include "hexad.labels" . | fromJson) ((first .).Values.podLabels | default dict) | toJson }}
-{{- end }}
-
-{{- define "hexad.image" -}}
-image: {{ quote .Values.image }}
-imagePullPolicy: {{ .Values.imagePullPolicy }}
-{{- end }}
-
-{{- define "hexad.unprivilegedPod" -}}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 7400
-  runAsGroup: 7400
-  fsGroup: 7400
-  fsGroupChangePolicy: OnRootMismatch
-{{- end }}
-
-{{- define "hexad.unprivileged" -}}
-securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 {{- end }}
 
 {{/* (list ROOT COMPONENT): pods must find each other before they are ready. */}}
@@ -95,6 +62,11 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: {{ (first .).Release.Name }}-{{ last . }}, labels: {{ include "hexad.labels" . }}}
 spec:
+  {{- if eq (last .) "node" }}
+  maxUnavailable: 2 # one zone, whose two pods are ready only together
+  {{- else }}
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  {{- end }}
   selector: {matchLabels: {{ include "hexad.labels" . }}}
 {{- end }}

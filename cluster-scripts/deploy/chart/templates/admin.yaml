@@ -21,10 +21,12 @@ spec:
         - {name: admin-tls, secret: {secretName: {{ $name }}-admin-tls, defaultMode: 0440}}
         - {name: client, secret: {secretName: {{ $name }}-client, defaultMode: 0440}}
         - {name: home, emptyDir: {}}
+        {{- include "hexad.jobVolumes" (list . "") | indent 8 }}
       containers:
         - name: admin
           {{- include "hexad.image" . | nindent 10 }}
           {{- include "hexad.unprivileged" . | nindent 10 }}
+          {{- include "hexad.resources" (list . "admin") | nindent 10 }}
           workingDir: /admin
           env: [{name: HOME, value: /admin}]
           # The Secrets replace the certificates and the password that `hexad init` generates.
@@ -50,3 +52,4 @@ spec:
             - {name: admin-tls, mountPath: /tls}
             - {name: client, mountPath: /client}
             - {name: home, mountPath: /admin}
+            {{- include "hexad.jobMounts" (list . "") | indent 12 }}

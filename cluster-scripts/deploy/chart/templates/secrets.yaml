@@ -22,9 +22,11 @@ kind: Secret
 metadata: {name: {{ $name }}-client, labels: {{ $labels }}, annotations: {helm.sh/resource-policy: keep}}
 data: {ca.crt: {{ b64enc $ca.Cert }}, password: {{ quote $password }}}
 {{- $servers := list }}
-{{- range .Values.servers }}
-{{- $short := printf "%s-%s" $name .volume }}
-{{- $full := include "hexad.service" (list $ .volume) }}
+{{- $components := list "clones" }}
+{{- range .Values.servers }}{{ $components = concat $components (list .volume (print .volume "-active")) }}{{ end }}
+{{- range $components }}
+{{- $short := printf "%s-%s" $name . }}
+{{- $full := include "hexad.service" (list $ .) }}
 {{- $servers = append $servers $short }}
 {{- $servers = concat $servers (list (print $short "." $.Release.Namespace) (print $short "." $.Release.Namespace ".svc") $full (print "*." $full)) }}
 {{- end }}

@@ -1,59 +1,63 @@
-{{- $name := .Release.Name }}
-{{- range .Values.servers }}
-{{- $component := list $ .volume }}
-{{- $labels := include "hexad.labels" $component }}
----
-{{ include "hexad.serviceAndBudget" $component }}
----
-# Only the active pod listens, and clients try every address of the Service. There is no readiness probe: a standby
-# must count as ready, or rollouts would stall.
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: {name: {{ $name }}-{{ .volume }}, labels: {{ $labels }}}
-spec:
-  replicas: {{ .replicas }}
-  ordinals: {start: 1}
-  serviceName: {{ $name }}-{{ .volume }}
-  podManagementPolicy: Parallel
-  minReadySeconds: 10
-  selector: {matchLabels: {{ $labels }}}
-  template:
-    metadata: {labels: {{ include "hexad.podLabels" $component }}}
-    spec:
-      {{- include "hexad.pod" $ | nindent 6 }}
-      shareProcessNamespace: true # the pod's first process reaps orphans
-      terminationGracePeriodSeconds: 120
-      topologySpreadConstraints:
-        - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway,
-           labelSelector: {matchLabels: {{ $labels }}}}
-      volumes:
-        - {name: cluster, configMap: {name: {{ $name }}-cluster}}
-        - {name: writer-tls, secret: {secretName: {{ $name }}-writer-tls, defaultMode: 0400}}
+{{- /* (list ROOT CONTAINER MIRRORS): the rest of a pod that runs servers, except for its arguments. */}}
+{{- define "hexad.serverPod" }}
+{{- $root := first . }}
         - name: secrets
           projected:
             defaultMode: 0400
             sources:
-              - secret: {name: {{ $name }}-server-tls}
-              - secret: {name: {{ $name }}-client, items: [{key: password, path: password}]}
-        - {name: state, emptyDir: {}}
+              - secret: {name: {{ $root.Release.Name }}-server-tls}
+              - secret: {name: {{ $root.Release.Name }}-client, items: [{key: password, path: password}]}
         - {name: shared-memory, emptyDir: {medium: Memory}}
+        {{- include "hexad.jobVolumes" (list $root (last .)) | indent 8 }}
       containers:
-        - name: server
-          {{- include "hexad.image" $ | nindent 10 }}
+        - name: {{ index . 1 }}
+          {{- include "hexad.image" $root | nindent 10 }}
+          {{- include "hexad.resources" (list $root (index . 1)) | nindent 10 }}
           securityContext: {privileged: true} # FUSE, and a private mount namespace
-          resources: {{ toJson $.Values.resources.server }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-          command: [hexad, serve, {{ quote .volume }}, --topology, /cluster/topology.toml, --tls, /tls, --secrets, /secrets,
-                    --advertise, "$(POD).{{ include "hexad.service" $component }}", --state-dir, /state/server,
-                    {{- with .cache }} --cache, {{ quote . }},{{ end }}
-                    {{- with .cacheDisk }} --cache-disk, {{ quote . }},{{ end }}
-                    --listen, "0.0.0.0:7410", --metrics, "{{ include "hexad.metricsHost" $ }}:9410"]
-          ports: [{name: {{ .engine }}, containerPort: {{ int .port }}}]
           volumeMounts:
             - {name: cluster, mountPath: /cluster}
             - {name: writer-tls, mountPath: /tls}
             - {name: secrets, mountPath: /secrets}
             - {name: state, mountPath: /state}
             - {name: shared-memory, mountPath: /dev/shm}
+            {{- include "hexad.jobMounts" (list $root (last .)) | indent 12 }}
+{{- end }}
+{{- range .Values.servers }}
+{{- $component := list $ .volume }}
+---
+{{ include "hexad.writers" (list $ .volume .replicas) }}
+          {{- include "hexad.serverPod" (list $ "server" (printf "mirror-%s/" .volume)) }}
+          command: [hexad, serve, {{ quote .volume }}, --topology, /cluster/topology.toml, --tls, /tls, --secrets, /secrets,
+                    --advertise, "$(POD).{{ include "hexad.service" $component }}", --state-dir, /state/server,
+                    {{- if $.Values.activeService }} --forward-port, "7420",{{ end }}
+                    {{- with .cache }} --cache, {{ quote . }},{{ end }}
+                    {{- with .cacheDisk }} --cache-disk, {{ quote . }},{{ end }}
+                    --listen, "0.0.0.0:7410", --metrics, "{{ include "hexad.metricsHost" $ }}:9410"]
+          ports:
+            - {name: {{ .engine }}, containerPort: {{ int .port }}}
+            {{- if $.Values.activeService }}
+            - {name: active, containerPort: 7420}
+            {{- end }}
+          # It serves, stands by, leads to the server, or has nothing to do.
+          {{- include "hexad.readyIfMetric" (list 9410 "^hexad_((server_up|server_standby|endpoint_writer_ready).* 1|server_wanted.* 0)$") | nindent 10 }}
+{{- if $.Values.activeService }}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: {{ $.Release.Name }}-{{ .volume }}-active, labels: {{ include "hexad.labels" $component }}}
+spec:
+  selector: {{ include "hexad.labels" $component }}
+  ports: [{name: {{ .engine }}, port: {{ int .port }}, targetPort: active}]
+{{- end }}
+{{- end }}
+{{- if and .Values.servers (.Values.clones).replicas }}
+---
+{{ include "hexad.writers" (list . "clones" .Values.clones.replicas) }}
+          {{- include "hexad.serverPod" (list . "clones" "mirror-") }}
+          command: [hexad, serve, --topology, /cluster/topology.toml, --tls, /tls, --secrets, /secrets,
+                    --advertise, "$(POD).{{ include "hexad.service" (list . "clones") }}", --state-dir, /state/clones,
+                    --metrics, "{{ include "hexad.metricsHost" . }}:9431"]
+          {{- include "hexad.readyIfMetric" (list 9431 "^hexad_clones_listed") | nindent 10 }}
 {{- end }}
