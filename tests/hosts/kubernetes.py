@@ -102,7 +102,8 @@ class Kubernetes:
                    "--service-account-signing-key-file=api.key", "--service-cluster-ip-range=10.78.0.0/24")
         self.wait_until(self.programs["kubectl"], "get", "--raw", "/readyz")
         options = ["--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0"]
-        self.start("kube-controller-manager", *options, "--flex-volume-plugin-dir=flex")
+        self.start("kube-controller-manager", *options, "--flex-volume-plugin-dir=flex",
+                   "--node-monitor-grace-period=1h")
         self.start("kube-scheduler", *options)
         self.wait_until(self.programs["kubectl"], "get", "serviceaccount", "default")
 
@@ -129,14 +130,17 @@ class Kubernetes:
                    f"--root-dir={self.directory}/kubelet", f"--node-ip={lab.BRIDGE_ADDRESS}")
         self.wait_until(self.programs["kubectl"], "wait", "--for=condition=Ready", "node/worker", "--timeout=5s")
 
-    def add_disk(self, name, storage_class):
+    def create(self, item):
+        self.kubectl("create", "--validate=false", "-f", self.write("item.json", item))
+
+    def add_disk(self, name, storage_class, **more):
         path = self.directory / "disks" / name
         path.mkdir(parents=True)
         path.chmod(0o777)  # fsGroup does not apply to a hostPath
-        self.kubectl("create", "--validate=false", "-f", self.write("disk.json", {
+        self.create({
             "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name},
             "spec": {"storageClassName": storage_class, "capacity": {"storage": "1Gi"},
-                     "accessModes": ["ReadWriteOnce"], "hostPath": {"path": str(path)}}}))
+                     "accessModes": ["ReadWriteOnce"], "hostPath": {"path": str(path)}} | more})
 
     def publish_names(self):
         """As CoreDNS does for headless Services: SERVICE and POD.SERVICE."""

@@ -13,12 +13,15 @@ import debian_root
 import kubernetes
 import lab
 import load
+from harness import REFUSED
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy"
 SERVICE = f"db-postgres.{kubernetes.DOMAIN}"
 VALUES = {"image": kubernetes.IMAGE, "imagePullPolicy": "Never", "storage": "1Gi",
           "zones": [{"name": zone, "storageClass": f"zone-{zone}"} for zone in "abc"],
-          "servers": [{"engine": "postgres", "volume": "postgres", "port": load.PORT, "replicas": 2}]}
+          "servers": [{"engine": "postgres", "volume": "postgres", "port": load.PORT, "replicas": 2}],
+          "clones": {"replicas": 2}, "jobs": {"secrets": {"backup-postgres": "key"}, "archiveClaim": "archive"}}
+KEY = ["--key-file", "/cluster/jobs/backup-postgres/key"]
 
 
 class Release:
@@ -42,17 +45,31 @@ class Release:
     def node_pods(self):
         return {pod["metadata"]["uid"] for name, pod in self.cluster.get("pods").items() if name.startswith("db-node-")}
 
-    def install(self):
+    def add_disks(self, numbers):
         for zone in "abc":
-            for number in "12":
+            for number in numbers:
                 self.cluster.add_disk(zone + number, f"zone-{zone}")
+
+    def ask(self, connect, query):
+        """The command's connect_timeout is short for a busy machine."""
+        return lab.wait_for(query, lambda: lab.attempt(
+            self.cluster.programs["kubectl"], "exec", "deploy/db-admin", "--", "sh", "-c", f'{connect} -XAtc "$0"',
+            query).stdout.strip(), 1)
+
+    def install(self):
+        self.add_disks("12")
+        shared = {"accessModes": ["ReadWriteMany"]}
+        self.cluster.add_disk("archive", "shared", **shared)
+        self.cluster.create({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "archive"},
+                             "spec": {"storageClassName": "shared", "resources": {"requests": {"storage": "1Gi"}}}
+                             | shared})
+        self.cluster.kubectl("create", "secret", "generic", "key", f"--from-literal=key={os.urandom(32).hex()}")
         self.helm("install")
         self.cluster.write("ca.crt", self.secret("db-client", "ca.crt"))
         self.cluster.write("pgpass", f"*:*:*:postgres:{self.secret('db-client', 'password')}\n").chmod(0o600)
         self.load.start([f"db-postgres-{number}.{SERVICE}" for number in (1, 2)])
-        connect = json.loads(self.hexad("postgres", "--json"))["connect"]
-        output = self.cluster.kubectl("exec", "deploy/db-admin", "--", "sh", "-c", f"{connect} -Atc 'select 42'")
-        assert output == "42\n", output
+        assert self.ask(json.loads(self.hexad("postgres", "--json"))["connect"], "select 42") == "42"
+        self.hexad("backup", "start", "postgres", "/archive/db", *KEY)
         self.hexad("status", "--wait")
         print(self.hexad("status"), self.hexad("doctor"))
 
@@ -60,6 +77,22 @@ class Release:
         primary = self.load.primary()
         self.cluster.kubectl("delete", "pod", primary.partition(".")[0])
         self.load.wait_for_commit(other_than=primary)
+
+    def connect_to_the_active_service(self):
+        """Without kube-proxy, the test connects to each of the Service's endpoints itself."""
+        self.cluster.kubectl("rollout", "status", "statefulset/db-postgres")
+        [found] = (one for name, one in self.cluster.get("endpointslices").items() if "-active-" in name)
+        assert [one["conditions"]["ready"] for one in found["endpoints"]] == [True] * 2, found
+        for one in found["endpoints"]:
+            with self.load.connect("db-postgres-active", hostaddr=one["addresses"][0],
+                                   port=found["ports"][0]["port"]) as connection:
+                connection.cursor().execute("delete from commits where id = 0")
+
+    def serve_a_clone_with_a_replica(self):
+        self.hexad("clone", "postgres", "pr-17")
+        clone = json.loads(self.hexad("postgres", "pr-17", "--pause-after", "5m", "--replicas", "1", "--json"))
+        assert self.ask(clone["connect_readers"], "select pg_is_in_recovery(), count(*) > 0 from commits") == "t|t"
+        self.hexad("volume", "drop", "pr-17", "--force")
 
     def restart_nodes_and_renew(self):
         started, pods, certificate = self.server_start(), self.node_pods(), self.secret("db-server-tls", "tls.crt")
@@ -76,6 +109,7 @@ class Release:
         self.cluster.add_disk("a3", "zone-a")
         self.cluster.kubectl("delete", "statefulset", "db-node", "--cascade=orphan")
         self.cluster.kubectl("delete", "pod/db-node-1", "pvc/data-db-node-1")
+        self.cluster.kubectl("wait", "pod/db-node-4", "--for=condition=Ready=false", "--timeout=2m")  # the same zone
         self.helm("upgrade", "--reuse-values")
         assert self.cluster.get("pvc")["data-db-node-1"]["spec"]["volumeName"] == "a3"
         self.hexad("status", "--wait")
@@ -86,6 +120,36 @@ class Release:
                              f"--timeout={lab.TIMEOUT_S}s")
         with self.load.backtrack() as target:
             self.hexad("backtrack", "postgres", "--to", target)
+
+    def recover_three_disks(self):
+        self.add_disks("4")
+        self.cluster.kubectl("delete", "statefulset", "db-node", "--cascade=orphan")
+        self.cluster.kubectl("delete", *(f"{kind}db-node-{n}" for n in "123" for kind in ("pod/", "pvc/data-")))
+        lab.run(self.cluster.programs["helm"], "upgrade", "db", DEPLOY / "chart", "--reuse-values",
+                "--set", "recovery=true")
+
+        def recover():
+            result = lab.attempt(self.cluster.programs["kubectl"], "exec", "deploy/db-admin", "--", "hexad", "recover",
+                                 "--yes")
+            assert result.returncode in (0, REFUSED), result
+            return result.returncode == 0 and result.stdout
+        assert "--set recovery=false" in lab.wait_for("the writers to stop", recover, 5)
+        self.helm("upgrade", "--reuse-values", "--set", "recovery=false")
+
+    def restore_into_a_new_release(self):
+        self.load.stop()
+        self.hexad("backup", "stop", "postgres")
+        lab.run(self.cluster.programs["helm"], "uninstall", "db")
+        self.cluster.kubectl("delete", "pods,pvc,secrets", "--selector=app.kubernetes.io/instance=db")
+        self.add_disks("56")
+        self.helm("install")
+        self.hexad("volume", "drop", "postgres", "--force")
+        self.hexad("restore", "/archive/db", "postgres", *KEY)
+        server = json.loads(self.hexad("postgres", "--json"))
+        assert server["address"].endswith(f"{SERVICE}:{load.PORT}"), server
+        stored = set(map(int, self.ask(server["connect"], "select id from commits").split()))
+        assert stored >= {commit.id for commit in self.load.commits}
+        print(f"restore_into_a_new_release: all {len(self.load.commits)} commits are present")
 
 
 def main(package):
@@ -101,10 +165,12 @@ def main(package):
     cluster.start_kubelet(image)
     release = Release(cluster)
     try:
-        for step in (release.install, release.delete_primary, release.restart_nodes_and_renew, release.replace_disk,
-                     release.backtrack_from_a_new_admin_pod):
+        for step in (release.install, release.delete_primary, release.connect_to_the_active_service,
+                     release.serve_a_clone_with_a_replica, release.restart_nodes_and_renew, release.replace_disk,
+                     release.backtrack_from_a_new_admin_pod, release.recover_three_disks):
             step()
-            print(f"{step.__name__}: {release.load.check()}")
+            print(f"{step.__name__}: {release.load.check()}", flush=True)
+        release.restore_into_a_new_release()
     except Exception:
         print(cluster.logs())
         raise

@@ -3,10 +3,13 @@
 
 With WORDs, it runs only the cases whose names contain one. NEXT_PACKAGE comes from tests/release/package-next.
 """
+import contextlib
 import json
 import re
 import shutil
 import sys
+
+import psycopg2
 
 import lab
 from deployment import DeploymentTest, SystemdDeployment, run_tests
@@ -124,6 +127,48 @@ class Systemd(DeploymentTest):
         await_runner(second)
         first.systemctl("start", "hexad-runner")
         cluster.hexad("backup", "stop", "postgres")
+
+    def ask(self, connect, query):
+        return self.cluster.admin.attempt("sh", "-c", f'{connect} -XAtc "$0"', query).stdout.strip()
+
+    def test_clones_are_units_that_outlive_their_manager(self):
+        cluster, hosts = self.cluster, self.cluster.hosts.values()
+
+        def units():
+            return "".join(host.systemctl("list-units", "--no-legend", "hexad-clone@*") for host in hosts)
+        cluster.hexad("clone", "postgres", "pr-17")
+        connect = json.loads(cluster.hexad("postgres", "pr-17", "--pause-after", "5m", "--json"))["connect"]
+        started = lab.wait_for("the clone", lambda: self.ask(connect, "select pg_postmaster_start_time()"))
+        for host in hosts:
+            host.systemctl("restart", "hexad-clones")
+        cluster.hexad("postgres", "pr-17", "--pause-after", "20s")
+        self.assertEqual(self.ask(connect, "select pg_postmaster_start_time()"), started)
+        self.assertEqual(units().count("hexad-clone@pr-17"), 3)
+        lab.wait_for("its units to stop", lambda: not units(), 1)
+        cluster.hexad("doctor")
+        lab.wait_for("a wake", lambda: self.ask(connect, "select count(*) > 0 from commits") == "t")
+        cluster.hexad("volume", "drop", "pr-17", "--force")
+        lab.wait_for("its units to stop", lambda: not units(), 1)
+
+    def test_replica_that_is_cut_off_stops_before_a_backtrack_returns(self):
+        cluster = self.cluster
+        cluster.hexad("postgres", "--replicas", "1")
+        [[replica]] = (one["replicas"] for one in cluster.status()["volumes"] if one["name"] == "postgres")
+        name, port = replica["address"].split(":")
+        with self.load.connect(name, port=port) as session, contextlib.ExitStack() as partition:
+            session.cursor().execute("select 1")
+            with self.load.backtrack() as target:
+                partition.enter_context(cluster.hosts[name].partitioned())
+                cluster.hexad("backtrack", "postgres", "--to", target)
+            self.assertRaises(psycopg2.Error, session.cursor().execute, "select 1")
+        cluster.wait_until_healthy()
+        cluster.hexad("postgres", "--replicas", "0")
+
+    def test_suggested_wipe_can_be_pasted(self):
+        command = re.search("printf .*", self.cluster.hexad("wipe", "n1", code=REFUSED))[0]
+        self.cluster.admin.run("sh", "-c", command)
+        self.assertTrue(self.cluster.hosts["h1"].path("/var/lib/hexad/n1.old").is_dir())
+        self.cluster.wait_until_healthy()
 
     def test_package_is_exempt_from_needrestart_and_doctor_notes_old_code(self):
         primary, before = self.cluster.primary(), self.processes()

@@ -47,6 +47,17 @@ class HostedTest(LoopbackTest):
             host, "hexad", "writer", "serve", volume, "--secrets", self.etc(host) / "server", "--advertise", host,
             "--state-dir", self.scratch / host / volume, *metrics, prefix=prefix)
 
+    def start_manager(self, host):
+        self.candidates[host, None] = self.spawn(
+            host, "hexad", "writer", "serve", "--secrets", self.etc(host) / "server", "--advertise", host,
+            "--state-dir", self.scratch / host / "clones.d", "--metrics", f"{host}:9431")
+
+    def start_managers(self):
+        for host in HOSTS:
+            self.start_manager(host)
+        self.wait_for("the managers", lambda: all(f"clone manager on {host} is ready" in self.log(host)
+                                                  for host in HOSTS))
+
     def server(self, volume):
         return next((one["server"] for one in self.status()["volumes"] if one["name"] == volume), None)
 

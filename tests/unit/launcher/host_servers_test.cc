@@ -57,6 +57,29 @@ class HostServers : public testing::Test {
   ServerSpec spec_{.generation = 2, .engine = "postgres", .port = 7432, .stopped = false};
 };
 
+TEST_F(HostServers, TheDefaultRangeHoldsTheMostClones) {
+  launcher::ServerRequest request{
+      .engine = "postgres", .volume = "", .endpoint = {.pause_after_ms = 1'000}};
+  const ServerSpec clone{.origin = "db", .clone_id = 1};
+  std::map<std::string, ServerSpec> all;
+  for (size_t i = 0; i < kMaxServedClones; ++i) {
+    request.volume = std::to_string(i);
+    const ServerSpec spec =
+        launcher::PlanServerOnHosts(clone, request, all, {.random = 77 * i}).value();
+    EXPECT_FALSE(launcher::SharesPort(request.volume, spec, all));
+    EXPECT_TRUE(CheckPermitted({{{"db", "postgres"}}}, request.volume, spec).ok());
+    all[request.volume] = spec;
+  }
+  request.volume = "more";
+  EXPECT_TRUE(launcher::SharesPort("more", all["7"], all));
+  const auto refusal = [&] {
+    return StoryOf(launcher::PlanServerOnHosts(clone, request, all).status());
+  };
+  EXPECT_THAT(refusal().why, testing::HasSubstr("100 clones"));
+  all["7"].stopped = true;
+  EXPECT_THAT(refusal().what, testing::HasSubstr("no port is left"));
+}
+
 TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
   Candidate host = Host("h1", Phase::kServing, 7);
   const std::string long_text = "\x1b[2J\xff" + std::string(5'000, '\1');
