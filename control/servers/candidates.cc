@@ -183,7 +183,10 @@ bool HasSuccessor(const std::vector<Candidate>& peers, const ServerSpec& spec) {
 }
 
 bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation) {
-  bool has_served = false;
+  bool has_served =
+      !candidates.empty() && std::ranges::all_of(candidates, [&](const Candidate& one) {
+        return one.generation == generation && one.is_untried;
+      });
   for (const Candidate& one : candidates) {
     if (one.is_active() || (one.endpoint && one.endpoint->wants_server)) return false;
     has_served =

@@ -78,6 +78,7 @@ struct Candidate {
   std::optional<HostFitness> fitness = {};         // nothing: its release checks none
   bool is_clone = false;                           // its host's clone manager runs it
   std::optional<CandidateReplica> replica = {};
+  bool is_untried = false;  // CloneState::kUntried
 
   bool is_fit() const { return !fitness || !fitness->obstacle; }
   bool is_active() const { return phase >= CandidatePhase::kStarting; }
@@ -106,7 +107,8 @@ bool StandsBy(const Candidate& candidate, const ServerSpec& spec);
 // One of `peers` serves or can be expected to, so that a sick host may give up.
 bool HasSuccessor(const std::vector<Candidate>& peers, const ServerSpec& spec);
 
-// The server has served `generation`, and now no host runs or wants it.
+// The server has served `generation`, or all hosts have restarted since, and now no host runs or
+// wants it.
 bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation);
 
 // A run generation of 0 keeps the server down for a backtrack. In case the command dies, it does so only

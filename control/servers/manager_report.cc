@@ -36,7 +36,8 @@ std::optional<Candidate> StandInOf(const proto::Caller& manager, const std::stri
   const auto is = [&](CloneState state) { return entries[number - 1] == static_cast<char>(state); };
   host.endpoint = CandidateEndpoint{.has_served = is(CloneState::kPaused)};
   host.fitness = HostFitness();
-  if (is(CloneState::kPaused)) return host;
+  host.is_untried = is(CloneState::kUntried);
+  if (is(CloneState::kPaused) || host.is_untried) return host;
   host.phase = CandidatePhase::kFailed;
   host.failure = {absl::StrCat(host.name, " cannot serve volume ", volume),
                   is(CloneState::kNotPermitted)

@@ -13,7 +13,12 @@ namespace hexad::control {
 inline constexpr char kManagerCaller[] = "clone manager";
 
 // None is a hexadecimal digit.
-enum class CloneState : char { kPaused = 'p', kNotPermitted = 'n', kCannotStart = 'x' };
+enum class CloneState : char {
+  kPaused = 'p',
+  kUntried = 'u',  // it is treated as paused, but the manager is newer than its spec
+  kNotPermitted = 'n',
+  kCannotStart = 'x'
+};
 
 std::string EncodeCloneEntry(const std::string& volume, CloneState state, uint64_t generation);
 // The candidate that `manager` stands in for, if it lists the volume.

@@ -86,7 +86,8 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
            waited - lacked_server_ >= kStandbyTimeout;
   }
   lacked_server_ = waited;
-  if (may_pause && IsPausedOnHosts(candidates, goal_.generation)) return true;
+  const bool all_report = candidates.size() >= goal_.candidates || waited >= kNoCandidateTimeout;
+  if (may_pause && all_report && IsPausedOnHosts(candidates, goal_.generation)) return true;
   const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
   if (candidates.empty()) {
     const Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
@@ -95,7 +96,6 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
                   {what, "its settings are saved, but no host runs hexad serve for it",
                    EnableCandidateCommand(goal_.engine, goal_.volume)});
   }
-  const bool all_report = candidates.size() >= goal_.candidates || waited >= kNoCandidateTimeout;
   if (all_report && std::ranges::all_of(candidates, [&](const Candidate& one) {
         return is_current(one) && !one.failure.what.empty();
       })) {
@@ -143,7 +143,9 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
   uint32_t count = 0;
   const auto poll = [&]() -> absl::StatusOr<bool> {
     ASSIGN_OR_RETURN(std::vector<Candidate> hosts, ListCandidates(cluster, volume));
-    std::erase_if(hosts, [](const Candidate& one) { return !one.fitness; });
+    std::erase_if(hosts, [](const Candidate& one) {
+      return !one.fitness || one.phase == CandidatePhase::kFailed;
+    });
     const Candidate* active = ActiveCandidateOf(hosts);
     count = std::min<size_t>(spec.endpoint.replicas, hosts.size());
     bool is_done = active != nullptr;
@@ -153,7 +155,7 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
         return Failed(absl::StatusCode::kFailedPrecondition, one.replica->status.problem);
       if (!one.endpoint || one.endpoint->port == 0) continue;
       is_done = is_done && one.endpoint->upstream_epoch == active->epoch &&
-                one.endpoint->replicas == count;
+                one.endpoint->replicas >= count;
     }
     if (is_done || IsPausedOnHosts(hosts, spec.generation)) return true;
     progress.Pause(hosts);

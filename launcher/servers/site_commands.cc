@@ -43,8 +43,13 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent,
   const auto options =
       SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
   if (options.ok()) server.spec.options = engine->OptionsOfClone(*options);
-  ASSIGN_OR_RETURN(const auto warnings, CommandsOf(launcher).save_stopped(launcher, server));
-  std::ranges::for_each(warnings, launcher.options().say);
+  const auto warnings = CommandsOf(launcher).save_stopped(launcher, server);
+  if (!warnings.ok()) {
+    server.spec.options = known->options;
+    RETURN_IF_ERROR(CommandsOf(launcher).save_stopped(launcher, server).status());
+    return warnings.status();
+  }
+  std::ranges::for_each(*warnings, launcher.options().say);
   return options.status();
 }
 

@@ -34,6 +34,7 @@ class LastRelease(DeploymentTest):
         cluster.hexad("upgrade", "--finish")
         cluster.hexad("clone", "postgres", "pr")
         self.assertIn("no host runs hexad-clones", cluster.hexad("postgres", "pr", code=FAILED))
+        cluster.hexad("postgres", "pr", "--stop")
         cluster.follow_guide("Renew certificates")
         cluster.wait_until_healthy()
         self.assertIn("prod/clones/pr/pgpass", cluster.hexad("postgres", "pr"))

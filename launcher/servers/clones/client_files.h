@@ -1,5 +1,4 @@
-// A clone's ca.crt, password and pgpass, in clones/VOLUME/ of the administrator's directory. They give
-// access to that clone alone.
+// A clone's ca.crt, password and pgpass, in clones/VOLUME/ of the administrator's directory.
 #pragma once
 
 #include <string>

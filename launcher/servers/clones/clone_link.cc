@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/server_secrets.h"
 #include "launcher/servers/supervisor_times.h"
@@ -13,6 +14,15 @@
 #include "process/write_file.h"
 
 namespace hexad::launcher {
+
+absl::Status LeaveToCloneManager(const CandidateOptions& options, control::ServerSpec& spec) {
+  if (spec.clone_id == 0 || spec.stopped) return absl::OkStatus();
+  const auto policy = control::LoadClonePolicy(options.topology);
+  if (policy.ok() && policy->IsOrigin(options.volume)) return absl::OkStatus();
+  spec.stopped = true;
+  return control::Refused({"the clone managers run this volume", "",
+                           "to move it here: " + control::Command({spec.engine, options.volume})});
+}
 
 absl::StatusOr<CloneLink> CloneLink::Open(const CandidateOptions& options) {
   CloneLink link(options);

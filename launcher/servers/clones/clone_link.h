@@ -24,6 +24,9 @@ inline std::string CloneDirectory(const std::string& state_dir, const std::strin
   return state_dir + "/volumes/" + volume;
 }
 
+// For any other candidate: marks `spec` as stopped while this host's clone manager runs it.
+absl::Status LeaveToCloneManager(const CandidateOptions& options, control::ServerSpec& spec);
+
 class CloneLink {
  public:
   // REQUIRES: the state directory is a CloneDirectory.

@@ -53,7 +53,7 @@ class CloneManager {
       for (auto& [volume, clone] : clones_) {
         const std::optional<control::CloneState> state = Step(volume, clone);
         if (state) report += control::EncodeCloneEntry(volume, *state, clone.spec.generation);
-        if (state != control::CloneState::kPaused) continue;
+        if (clone.paused_generation == 0) continue;
         for (const int fd : clone.listeners.descriptors()) sockets.push_back({fd, POLLIN, 0});
       }
       if (has_listed_) Announce(report);
@@ -76,6 +76,7 @@ class CloneManager {
     absl::Status refusal;
     uint64_t paused_generation = 0;  // 0: it needs a candidate
     servers::Listeners listeners;
+    bool has_run = false;
     int starts = 0;  // since a candidate last called
     control::Millis start_at{};
   };
@@ -107,12 +108,23 @@ class CloneManager {
       const auto policy = control::LoadClonePolicy(options_.topology);
       if (policy.ok()) policy_ = *policy;
       LogChange(list_error_, specs.ok() ? policy.status() : specs.status());
+      // That listing has carried our first report.
+      if (specs.ok() && has_listed_) NoteReady();
       if (specs.ok()) FollowSpecs(*specs);
       FollowCandidates();
     }
+    if (has_listed_ && !announced_) return;
     if (listing_.valid() || MonotonicMillis() < list_at_) return;
     list_at_ = MonotonicMillis() + kListInterval;
     listing_ = std::async(std::launch::async, &CloneManager::ListSpecs, this);
+  }
+
+  void NoteReady() {
+    if (listed_ == nullptr) {
+      listed_ = &metrics_.server().Gauge("hexad_clones_listed", "Clones that are served or paused");
+      launcher_.say("hexad serve: the clone manager on " + options_.advertise + " is ready");
+    }
+    listed_->Set(static_cast<double>(clones_.size()));
   }
 
   void FollowSpecs(Specs specs) {
@@ -133,9 +145,9 @@ class CloneManager {
       Clone& clone = clones_[volume];
       clone.spec = spec;
       LogChange(clone.refusal, control::CheckPermitted(policy_, volume, spec));
-      // A reboot must not wake them all. If a port is taken, a candidate reports that.
+      // A reboot must not wake them all.
       if (!has_listed_ && clone.refusal.ok() && spec.endpoint.pause_after_ms > 0 &&
-          !HasCandidate(volume) && Listen(clone)) {
+          !HasCandidate(volume)) {
         clone.paused_generation = spec.generation;
       }
     }
@@ -143,6 +155,7 @@ class CloneManager {
     LogChange(sweep_error_, RemoveUnusedDirectories());
   }
 
+  // If a port is taken, a candidate reports that.
   bool Listen(Clone& clone) const {
     return std::ranges::all_of(clone.spec.PublicPorts(), [&](int port) {
       return clone.listeners.Open(absl::StrCat(PublicListenHost(options_), ":", port)).ok();
@@ -192,8 +205,10 @@ class CloneManager {
   // Returns what to report, unless a candidate does that.
   std::optional<control::CloneState> Step(const std::string& volume, Clone& clone) {
     if (clone.refusal.ok() && clone.paused_generation == clone.spec.generation &&
-        !clone.listeners.HasWaitingClient()) {
-      return control::CloneState::kPaused;
+        !clone.listeners.HasWaitingClient() &&
+        (clone.listeners.descriptors().size() == clone.spec.PublicPorts().size() ||
+         Listen(clone))) {
+      return clone.has_run ? control::CloneState::kPaused : control::CloneState::kUntried;
     }
     clone.paused_generation = 0;
     if (HasCandidate(volume)) return std::nullopt;
@@ -232,6 +247,7 @@ class CloneManager {
     RETURN_IF_ERROR(std::exchange(clone.listeners, {}).Send(connection, text));
     clone.listeners = std::move(passed);
     clone.paused_generation = generation;
+    clone.has_run = true;
     clone.starts = 0;
     return absl::OkStatus();
   }
@@ -254,6 +270,7 @@ class CloneManager {
   std::map<std::string, Clone> clones_;         // by volume
   std::vector<process::UniqueFd> connections_;  // of candidates
   std::optional<std::string> announced_;
+  prometheus::Gauge* listed_ = nullptr;
   bool has_listed_ = false;
   absl::Status list_error_;
   absl::Status sweep_error_;

@@ -122,6 +122,7 @@ class HostSite final : public servers::ServerSite {
     spec_asked_at_ = watch_.asked_at();  // first, so that it is not newer than the spec
     control::ServerSpec latest = watch_.latest();
     if (clone_ != nullptr && knows_spec_) Warn("bundle", clone_->Admit(latest, run_.has_value()));
+    if (clone_ == nullptr) Warn("bundle", LeaveToCloneManager(options_, latest));
     if (latest == spec_) return;
     const bool keeps_server = latest.generation > spec_.generation && !control::IsHeld(latest) &&
                               latest.run_generation() == spec_.run_generation();

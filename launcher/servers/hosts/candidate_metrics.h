@@ -30,6 +30,7 @@ class CandidateMetrics {
            const std::optional<endpoint::EndpointState>& state = {});
   // It shows as stopped for some scrapes, because HexadServerDown goes by the last value.
   void Retire(const std::string& volume);
+  metrics::MetricsServer& server() { return *server_; }
   prometheus::Counter& Failures(const std::string& volume);
 
  private:

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/endpoint/core/replica_lease.h"
@@ -93,7 +94,8 @@ absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, S
   return control::AwaitServing(cluster, {.volume = volume,
                                          .generation = restored->generation,
                                          .engine = restored->engine,
-                                         .endpoint = restored->endpoint})
+                                         .endpoint = restored->endpoint,
+                                         .is_clone = restored->clone_id != 0})
       .status();
 }
 
@@ -246,6 +248,13 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
   if (!change.ok()) return change.status();
   const SavedServer wanted{.volume = request.volume, .spec = change->after};
   auto server = AwaitServerOnHosts(launcher, wanted, change->managers);
+  if (absl::IsNotFound(server.status()) && !wanted.spec.origin.empty()) {
+    return control::Failed(
+        absl::StatusCode::kNotFound,
+        {control::StoryOf(server.status()).what,
+         "its settings are saved, but no host runs hexad-clones",
+         "renew the bundles, and repeat this command: " + control::Command({"init"})});
+  }
   if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
     const absl::Status undone =
         RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
@@ -323,9 +332,11 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   const absl::Status released =
       server.spec != *spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
   // Also after a stop or their removal, which a replica that is cut off has not seen.
-  if (spec->endpoint.replica_port != 0)
-    std::this_thread::sleep_for(
-        control::Millis(endpoint::ReplicaLease::WaitAfterChange().millis()));
+  const control::Millis lease(
+      spec->endpoint.replica_port == 0 ? 0 : endpoint::ReplicaLease::WaitAfterChange().millis());
+  const absl::Cleanup await_leases = [end = std::chrono::steady_clock::now() + lease] {
+    std::this_thread::sleep_until(end);
+  };
   if (!answer.ok() && !released.ok()) launcher.options().say(std::string(released.message()));
   if (!answer.ok()) return answer.status();
   BacktrackResult result{.volume = *answer};

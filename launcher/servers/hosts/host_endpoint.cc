@@ -20,6 +20,8 @@ using control::Candidate;
 // Other hosts learn of a stop within two of their polls.
 constexpr control::Millis kPeerNoticeTimeout{3'000};
 
+constexpr control::Millis kFirstReadTimeout{10'000};  // for the clients of a clone that wakes
+
 control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
   if (is_changing) return control::Millis(50);
   return control::Millis(has_clients ? 500 : 1'000);
@@ -31,7 +33,8 @@ HostEndpoint::HostEndpoint(CandidateOptions options, control::Connections nodes,
     : options_(std::move(options)),
       nodes_(std::move(nodes)),
       pool_log_(options_.state_dir + "/pool.log", log),
-      readers_(options_, std::move(log)) {}
+      readers_(options_, std::move(log)),
+      used_at_(MonotonicMillis()) {}
 
 absl::Status HostEndpoint::problem() const {
   absl::Status problem = listen_error_;
@@ -120,11 +123,13 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   if (spec.stopped || !spec.endpoint.exists()) {
     if (endpoint_ || !listen_error_.ok()) Close();
     readers_.StopReplica();
-    if (spec.generation > 0) listeners_.KeepOnly({});
+    if (spec.generation > 0 || now - used_at_ > kFirstReadTimeout) listeners_.KeepOnly({});
     return;
   }
   if (!own.is_exiting) listen_error_ = Open(spec);
-  listeners_.KeepOnly(spec.PublicPorts());
+  // A port that nobody accepts from must refuse its clients, so that they try another host.
+  listeners_.KeepOnly(listen_error_.ok() && reader_error_.ok() ? spec.PublicPorts()
+                                                               : std::set<int>());
   if (!endpoint_ || !watch_) return;
   if (has_pool_) pool_log_.Relay();
   auto peers = watch_->latest();

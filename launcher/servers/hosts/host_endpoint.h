@@ -87,7 +87,7 @@ class HostEndpoint {
   control::Millis route_retry_at_{};
   std::optional<control::Millis> stop_began_;
   std::optional<control::Millis> drain_began_;
-  control::Millis used_at_{};
+  control::Millis used_at_;
   uint64_t wakes_ = 0;
   bool may_run_ = true;
   bool delays_stop_ = false;

@@ -55,9 +55,12 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   const bool is_listed = listed != deployment.servers.end();
   if (is_listed && spec.port == 0 && spec.engine == listed->engine) spec.port = listed->port;
   const bool has_units =
-      is_listed ||
       !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &Candidate::is_clone);
-  spec.origin = has_units ? "" : OriginOf(spec, deployment.Clones());
+  if (is_listed && !has_units && spec.clone_id != 0) {
+    return control::Refused({"no host has a unit for volume " + before.volume + " yet",
+                             "it keeps running as a clone", "join each host with its new bundle"});
+  }
+  spec.origin = is_listed || has_units ? "" : OriginOf(spec, deployment.Clones());
   if (spec.origin.empty()) {
     spec.clone_id = 0;
     spec.mount_port = 0;

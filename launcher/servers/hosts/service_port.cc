@@ -21,6 +21,7 @@ absl::StatusOr<std::unique_ptr<ServicePort>> ServicePort::Open(const CandidateOp
 ServicePort::ServicePort(const CandidateOptions& options, const control::Connections& nodes,
                          std::unique_ptr<endpoint::Forwarder> forwarder)
     : self_{.name = options.advertise},
+      port_(options.forward_port),
       watch_(nodes, options.volume),
       forwarder_(std::move(forwarder)) {}
 
@@ -32,8 +33,8 @@ absl::Status ServicePort::Step(const control::ServerSpec& spec, control::Millis 
   const control::Candidate* host = control::ActiveCandidateOf(hosts);
   if (host != nullptr && host->phase != Phase::kServing && host->phase != Phase::kUnresponsive)
     host = nullptr;
-  if (spec.endpoint.exists()) host = &self_;  // which also wakes the server
-  if (host == nullptr || spec.stopped) {
+  if (spec.endpoint.exists()) host = &self_;                    // which also wakes the server
+  if (host == nullptr || spec.stopped || spec.port == port_) {  // the last would be a loop
     endpoint_.Withdraw(endpoint::kWriterIndex);
   } else if (now >= retry_at_) {
     const endpoint::Backend backend{.generation = host->epoch, .address = host->Address(spec.port)};

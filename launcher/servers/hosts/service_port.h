@@ -24,6 +24,7 @@ class ServicePort {
 
  private:
   const control::Candidate self_;
+  const int port_;
   control::CandidateWatch watch_;
   const std::unique_ptr<endpoint::Forwarder> forwarder_;
   endpoint::Endpoint endpoint_{*forwarder_, {}};
