@@ -275,6 +275,7 @@ class HostSite final : public servers::ServerSite {
     std::string secrets = ReadAllServerSecrets(options_);
     auto process = SpawnStandby(options_, spec_);
     if (!process.ok()) return process.status();
+    if (spec_.endpoint.exists()) (*process)->ProbeEagerly();
     run_ = MountRun{*std::move(process), revision_, std::move(secrets)};
     return absl::OkStatus();
   }
