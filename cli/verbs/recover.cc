@@ -204,7 +204,7 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
 
 std::string ServeCommand(const launcher::Launcher& launcher) {
   if (const auto pod = launcher.record().deployment.FirstPod())
-    return pod->HelmUpgrade("--set recovery=false --wait");
+    return pod->HelmUpgrade("--set recovery=false");
   return (launcher.record().on_hosts() ? "hexad join on each host, then " : "") +
          control::Command({"up"});
 }

@@ -1,11 +1,13 @@
 #!/usr/bin/python3
-"""zones_test.py: drains and upgrades of the Helm chart, on a real control plane with three workers.
+"""zones_test.py [OLD_CHART]: drains and upgrades of the Helm chart, on a real control plane with three workers.
 
 No container runs. A thread stands in for the kubelets, and the checks of kubernetes_test.py cover the real probes.
+With OLD_CHART, it installs that first, and upgrades with its values.
 """
 import json
 import os
 import pathlib
+import sys
 import threading
 import time
 
@@ -58,7 +60,11 @@ class Zones:
         return lab.run(self.cluster.programs["helm"], action, "db", CHART, *words, code=code)
 
     def install(self):
-        self.helm("install", "--wait", "--values", self.cluster.write("values.json", VALUES))
+        for old_chart in sys.argv[1:]:
+            old_values = self.cluster.write("old.json", {key: VALUES[key] for key in ("image", "storage", "zones")})
+            lab.run(self.cluster.programs["helm"], "install", "db", old_chart, "--wait", "--values", old_values)
+            self.helm("upgrade", "--reuse-values", "--wait")
+        self.helm("upgrade", "--install", "--wait", "--values", self.cluster.write("values.json", VALUES))
         assert {pod["status"]["qosClass"] for pod in self.cluster.get("pods").values()} == {"Burstable"}
 
     def only_servers_need_privileges(self):

@@ -249,11 +249,13 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
   const SavedServer wanted{.volume = request.volume, .spec = change->after};
   auto server = AwaitServerOnHosts(launcher, wanted, change->managers);
   if (absl::IsNotFound(server.status()) && !wanted.spec.origin.empty()) {
-    return control::Failed(
-        absl::StatusCode::kNotFound,
-        {control::StoryOf(server.status()).what,
-         "its settings are saved, but no host runs hexad-clones",
-         "renew the bundles, and repeat this command: " + control::Command({"init"})});
+    const auto pod = launcher.record().deployment.FirstPod();
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {control::StoryOf(server.status()).what,
+                            "its settings are saved, but no host runs hexad-clones",
+                            (pod ? pod->HelmUpgrade("--set clones.replicas=3")
+                                 : control::Command({"init"}) + ", and join each host") +
+                                "; then repeat this command"});
   }
   if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
     const absl::Status undone =

@@ -57,8 +57,9 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   const bool has_units =
       !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &Candidate::is_clone);
   if (is_listed && !has_units && spec.clone_id != 0) {
-    return control::Refused({"no host has a unit for volume " + before.volume + " yet",
-                             "it keeps running as a clone", "join each host with its new bundle"});
+    return control::Refused(
+        {"no host has a unit for volume " + before.volume + " yet", "it keeps running as a clone",
+         deployment.FirstPod() ? "wait for its pods" : "join each host with its new bundle"});
   }
   spec.origin = is_listed || has_units ? "" : OriginOf(spec, deployment.Clones());
   if (spec.origin.empty()) {

@@ -104,12 +104,21 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* (list PORT PATTERN): ready while a line of the container's metrics matches. They may listen only on loopback. */}}
+{{/* (list PORT GOOD [BAD]): ready while the container's metrics have a GOOD line, and no BAD one. They may listen only on loopback. */}}
 {{- define "hexad.readyIfMetric" -}}
 readinessProbe:
   exec:
-    command: [bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/$0 && printf "GET /metrics HTTP/1.0\r\n\r\n" >&3 && grep -Eq "$1" <&3',
-              {{ quote (first .) }}, {{ quote (last .) }}]
+    command:
+      - bash
+      - -ec
+      - |
+        exec 3<>/dev/tcp/127.0.0.1/$0
+        printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
+        page=$(cat <&3)
+        grep -Eq "$1" <<<"$page" && ! grep -Eq "${2:-^unready}" <<<"$page"
+      {{- range . }}
+      - {{ quote . }}
+      {{- end }}
   periodSeconds: 5
   timeoutSeconds: 10
 {{- end }}

@@ -41,7 +41,7 @@
             - {name: active, containerPort: 7420}
             {{- end }}
           # It serves, stands by, leads to the server, or has nothing to do.
-          {{- include "hexad.readyIfMetric" (list 9410 "^hexad_((server_up|server_standby|endpoint_writer_ready).* 1|server_wanted.* 0)$") | nindent 10 }}
+          {{- include "hexad.readyIfMetric" (list 9410 "^hexad_((server_up|server_standby|endpoint_writer_ready).* 1|server_wanted.* 0)$" "^hexad_server_unfit.* 1$") | nindent 10 }}
 {{- if $.Values.activeService }}
 ---
 apiVersion: v1
