@@ -133,7 +133,9 @@ std::string ServerZone(const control::ServerStatus& status,
 std::string ServerStandbys(const control::ServerStatus& status) {
   std::vector<std::string> hosts;
   for (const control::SupervisorPicture& one : status.supervisors) {
-    if (one.phase == "standby") hosts.push_back(one.candidate);
+    const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
+    if (one.phase == "standby" || (may_pause && one.phase == "idle"))
+      hosts.push_back(one.candidate);
   }
   return hosts.empty() ? ", no standby" : ", standby on " + absl::StrJoin(hosts, ", ");
 }

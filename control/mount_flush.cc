@@ -45,6 +45,7 @@ bool IsOnAnotherHost(const MountReport& mount) {
 absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& volume) {
   auto callers = ListCallers(cluster, kFindMountTimeout);
   if (!callers.ok()) return absl::UnavailableError(StoryOf(callers.status()).why);
+  const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
   std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);
   const auto hung = std::ranges::find_if(mounts, &MountReport::unresponsive);
@@ -69,7 +70,6 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
                                               " runs, but no node knows its address: it is of an "
                                               "older release, starting, or cut off")};
   }
-  const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
   const auto unknown = std::ranges::find_if(mounts, [&](const MountReport& mount) {
     // A candidate knows that its mount has exited.
     const auto owner = std::ranges::find(candidates, mount.caller.host, &Candidate::machine);

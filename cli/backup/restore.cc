@@ -196,7 +196,7 @@ class RestoreCommandRun {
     }
     session_.Say(absl::StrCat("volume ", name_, " is restored to ", StateText(at.lsn, at.time),
                               ". It has no backup yet."));
-    if (original_port_ != 0) {
+    if (original_port_ != 0 && launcher::HasServer(launcher_.dir(), name_)) {  // not on hosts
       session_.Say(absl::StrCat("Its server gets a free port. For the original's, add --port ",
                                 original_port_, " to the next command."));
     }

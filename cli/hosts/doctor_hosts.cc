@@ -1,10 +1,12 @@
 #include "cli/hosts/doctor_hosts.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <ctime>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -151,7 +153,18 @@ void CheckCertificates(const ClusterRecord& record, const std::vector<NodeProbe>
 }
 
 Findings ExamineHosts(launcher::Launcher& launcher) {
-  const control::ClusterPicture cluster = LookForDoctor(launcher);
+  // One look cannot tell a wake or a pause from a failure.
+  const auto may_be_waking = [](const control::VolumePicture& volume) {
+    const control::ServerStatus& server = volume.server_status;
+    return server.endpoint && server.endpoint->pause_after_ms > 0 && !server.problems.empty();
+  };
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(8);
+  control::ClusterPicture cluster = LookForDoctor(launcher);
+  while (std::ranges::any_of(cluster.volumes, may_be_waking) &&
+         std::chrono::steady_clock::now() < deadline && !launcher.options().interrupted()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    cluster = LookForDoctor(launcher);
+  }
   const control::Cluster handle = launcher.cluster();
   const std::vector<NodeProbe> probes = control::ProbeNodes(handle, kProbeNodesTimeout);
   const proto::tls::Credentials* own = handle.credentials().value_or(nullptr);
@@ -163,6 +176,7 @@ Findings ExamineHosts(launcher::Launcher& launcher) {
   CheckCertificates(launcher.record(), probes, own == nullptr ? 0 : own->identity().expires_s,
                     findings);
   CheckServerPorts(cluster, findings);
+  CheckRunnersHaveFiles(cluster, findings);
   CheckStrays(launcher, findings);
   CheckStorage(cluster, findings);
   return findings;

@@ -8,8 +8,13 @@
 #include <system_error>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "control/servers/candidates.h"
+#include "launcher/jobs/host_files.h"
+#include "launcher/machine/runner_name.h"
 #include "process/sockets.h"
 #include "topology/address.h"
 
@@ -39,7 +44,7 @@ std::optional<Finding> CheckServerPort(const std::string& volume,
                    control::Candidate{.name = host.candidate}.Address(port),
                    host.active ? ", the server of volume " : ", a standby for volume ", volume),
       why,
-      absl::StrCat("allow port ", port,
+      absl::StrCat("if the host is up, allow port ", port,
                    " in that host's firewall, for the clients and this machine")};
 }
 
@@ -60,6 +65,26 @@ void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings
   }
   for (auto& check : checks) {
     if (const std::optional<Finding> finding = check.get()) findings.push_back(*finding);
+  }
+}
+
+void CheckRunnersHaveFiles(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::JobStatus& job : cluster.jobs.all) {
+    if (!job.spec.ok()) continue;
+    std::vector<std::string> hosts;
+    for (const proto::Caller& caller : cluster.callers) {
+      if (caller.kind == launcher::kRunnerAlias &&
+          caller.idle_ms < control::kCandidateSilentAfterMs &&
+          absl::StrContains(caller.state, job.id.text() + "\n")) {
+        hosts.push_back(absl::CHexEscape(caller.name));
+      }
+    }
+    if (hosts.empty()) continue;
+    findings.push_back(
+        {Severity::kProblem,
+         absl::StrCat("the ", job.id.text(), " cannot move to ", absl::StrJoin(hosts, ", ")),
+         "its files or its archive's directory are missing there",
+         absl::StrJoin(launcher::CopyCommands(*job.spec, hosts), " && ")});
   }
 }
 

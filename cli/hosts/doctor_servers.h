@@ -14,4 +14,6 @@ void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings
 void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
                              const control::ClusterPicture& cluster, Findings& findings);
 
+void CheckRunnersHaveFiles(const control::ClusterPicture& cluster, Findings& findings);
+
 }  // namespace hexad::cli

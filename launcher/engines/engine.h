@@ -31,7 +31,8 @@ struct ServerOption {
 struct RemoteServer {
   std::vector<std::string> hosts;  // at least one; the active host first, if it is known
   int port = 0;
-  std::string dir;  // with ca.crt, password and pgpass
+  std::string dir;            // with ca.crt, password and pgpass
+  int connect_timeout_s = 2;  // for each host
 };
 
 enum class Greeting { kServes, kNotYet, kIsNoSuchServer };

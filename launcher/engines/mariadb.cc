@@ -113,10 +113,11 @@ std::string ConnectToMariadbWithTls(const RemoteServer& server) {
   };
   const std::string hosts =
       server.hosts.size() == 1 ? server.hosts.front() : absl::StrJoin(server.hosts, ",", address);
-  return absl::StrCat("MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"),
-                      ")\" mariadb -h ", control::Quoted(hosts), " -P ", server.port,
-                      " -u root --connect-timeout=2 --ssl-verify-server-cert --ssl-ca=",
-                      control::Quoted(server.dir + "/ca.crt"));
+  return absl::StrCat(
+      "MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"), ")\" mariadb -h ",
+      control::Quoted(hosts), " -P ", server.port,
+      " -u root --connect-timeout=", server.connect_timeout_s,
+      " --ssl-verify-server-cert --ssl-ca=", control::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

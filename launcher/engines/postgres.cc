@@ -161,10 +161,11 @@ std::string ConninfoValue(const std::string& value) {
 
 // libpq tries each host in turn.
 std::string ConnectToPostgresWithTls(const RemoteServer& server) {
-  const std::string conninfo = absl::StrCat(
-      "host=", ConninfoValue(absl::StrJoin(server.hosts, ",")), " port=", server.port,
-      " user=postgres connect_timeout=2 sslmode=verify-full sslrootcert=",
-      ConninfoValue(server.dir + "/ca.crt"), " passfile=", ConninfoValue(server.dir + "/pgpass"));
+  const std::string conninfo =
+      absl::StrCat("host=", ConninfoValue(absl::StrJoin(server.hosts, ",")), " port=", server.port,
+                   " user=postgres connect_timeout=", server.connect_timeout_s,
+                   " sslmode=verify-full sslrootcert=", ConninfoValue(server.dir + "/ca.crt"),
+                   " passfile=", ConninfoValue(server.dir + "/pgpass"));
   const bool is_plain = conninfo.find_first_of("\"$`\\!") == std::string::npos;
   return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : control::Quoted(conninfo));
 }

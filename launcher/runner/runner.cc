@@ -74,7 +74,12 @@ class Runner {
  private:
   // With a volume, `hexad recover` counts it as a writer.
   void Announce(const std::string& volume) const {
-    proto::AnnounceCaller({.kind = kRunnerAlias, .volume = volume});
+    std::string unusable;  // for doctor
+    for (const auto& [id, slot] : slots_) {
+      if (!slot.usable.ok()) absl::StrAppend(&unusable, id.text(), "\n");
+    }
+    proto::AnnounceCaller(
+        {.kind = kRunnerAlias, .volume = volume, .name = options_.name, .state = unusable});
   }
 
   // --- the cluster

@@ -116,11 +116,12 @@ class Systemd(DeploymentTest):
         cluster.admin.run("mkdir", "-p", archive)
         cluster.admin.attempt("hexad", "backup", "start", "postgres", archive, "--key-file", "key", "--dir", "prod")
         printed = cluster.admin.attempt("hexad", "doctor", "--dir", "prod").stdout
-        command = re.search(r"ssh root@\S+ (install .*)", printed)[1]
+        command = re.search(r"ssh root@\S+ (install [^&\n]*)", printed)[1]
         first, second = list(cluster.hosts.values())[:2]
         copy_archive(cluster.admin, first)
         cluster.admin.run("sh", "-c", f"ssh root@{first.name} {command}")
         await_runner(first)
+        self.assertRegex(cluster.hexad("doctor", code=1), f"backup of postgres cannot move to .*{second.name}")
         first.systemctl("stop", "hexad-runner")
         copy_archive(first, second)
         cluster.admin.run("sh", "-c", f"ssh root@{second.name} {command}")
@@ -146,6 +147,7 @@ class Systemd(DeploymentTest):
         self.assertEqual(units().count("hexad-clone@pr-17"), 3)
         lab.wait_for("its units to stop", lambda: not units(), 1)
         cluster.hexad("doctor")
+        self.assertNotIn("warning", cluster.hexad("clone", "pr-17", "pr-18"))
         lab.wait_for("a wake", lambda: self.ask(connect, "select count(*) > 0 from commits") == "t")
         cluster.hexad("volume", "drop", "pr-17", "--force")
         lab.wait_for("its units to stop", lambda: not units(), 1)

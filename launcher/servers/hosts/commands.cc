@@ -65,6 +65,7 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
                                            : " is paused; a connection to any host wakes it";
   const control::EndpointSpec& endpoint = server.spec.endpoint;
   if (active.is_active() && endpoint.exists()) summary += "; any host takes clients";
+  if (endpoint.pause_after_ms > 0) remote.connect_timeout_s = 10;  // a wake on a busy host
   if (server.spec.clone_id != 0) {
     ASSIGN_OR_RETURN(remote.dir, WriteClientFiles(launcher.dir(), server));
   }
@@ -75,10 +76,10 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
       .connect = engine.connect_tls(remote),
       .summary = engine.title + summary,
       .password_file = remote.dir + "/password",
-      .connect_readers =
-          endpoint.replicas == 0
-              ? ""
-              : engine.connect_tls({remote.hosts, endpoint.reader_port, remote.dir})};
+      .connect_readers = endpoint.replicas == 0
+                             ? ""
+                             : engine.connect_tls({remote.hosts, endpoint.reader_port, remote.dir,
+                                                   remote.connect_timeout_s})};
 }
 
 absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
