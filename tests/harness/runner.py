@@ -43,6 +43,7 @@ def main(private_mounts: bool = False, private_network: bool = False) -> None:
         os.execvp("unshare", ["unshare", "--mount", *as_root, sys.executable, *sys.argv])
     loader, module, names = unittest.defaultTestLoader, sys.modules["__main__"], sys.argv[2:]
     cases = cases_of(loader.loadTestsFromNames(names, module) if names else loader.loadTestsFromModule(module))
-    with concurrent.futures.ThreadPoolExecutor(CONCURRENT_CASES) as pool:
+    workers = 1 if private_network else CONCURRENT_CASES  # the cases would share its fixed ports
+    with concurrent.futures.ThreadPoolExecutor(workers) as pool:
         passed = list(pool.map(run_case, cases))
     sys.exit(0 if passed and all(passed) else 1)

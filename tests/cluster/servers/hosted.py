@@ -6,7 +6,8 @@ from harness.loopback import LoopbackTest
 from harness.metrics import scrape
 
 HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
-RESTARTING = ["sh", "-c", 'until "$@"; do sleep 0.5; done', "restart"]  # a compute exits until the cluster is formed
+# A compute exits until the cluster is formed. It dies with the shell, so that the next case finds its port free.
+RESTARTING = ["sh", "-c", 'until setpriv --pdeathsig KILL "$@"; do sleep 0.5; done', "restart"]
 
 
 class HostedTest(LoopbackTest):
