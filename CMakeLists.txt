@@ -31,7 +31,7 @@ add_subdirectory(cli)
 add_subdirectory(tests)
 add_subdirectory(bench)
 
-hexad_optimise_less(hexad_json hexad_control hexad_recovery hexad_launcher hexad_cli hexad-compute hexad-mount
+hexad_optimise_less(hexad_json hexad_control hexad_recovery hexad_servers hexad_launcher hexad_cli hexad-compute hexad-mount
                     hexad-storage-node hexad_sim_main)
 
 # `hexad` and all that it starts: what cluster-scripts/quickstart builds.

@@ -28,9 +28,9 @@
 #include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
-#include "launcher/engines/engine.h"
 #include "process/command_line.h"
 #include "proto/version_text.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::cli {
 namespace {

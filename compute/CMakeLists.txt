@@ -1,5 +1,5 @@
 # Ring 0.
-hexad_library(hexad_compute_core DIRECTORIES core core/reads cache/core endpoint/core failover/core follow/core repair/core replica/core
+hexad_library(hexad_compute_core DIRECTORIES core core/reads cache/core failover/core follow/core repair/core replica/core
               LINK hexad_backtrack absl::btree)
 
 # compute/engine.h, registers and repairs. They reach the nodes through ports alone, so the simulator runs them too.
@@ -17,9 +17,6 @@ target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VE
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
-
-hexad_library(hexad_endpoint DIRECTORIES endpoint
-              LINK hexad_compute_core absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
 
 hexad_library(hexad_compute_vfs DIRECTORIES sqlite LINK hexad_compute_core SQLite::SQLite3)
 

@@ -1,7 +1,6 @@
 #include "launcher/bring_up.h"
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
 #include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "launcher/faults.h"
@@ -12,6 +11,7 @@
 #include "launcher/starter.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 namespace {

@@ -1,5 +1,5 @@
 // The journal of faults in a cluster's folder: who was hurt, when, by which command, until when.
-// Verbs write it (cli/fault_marks.h); whoever draws a cluster's last minutes reads it.
+// Verbs write it (cli/status/fault_marks.h); whoever draws a cluster's last minutes reads it.
 //
 // One fault is one line of JSON when it begins, and one more with the same id when it ends. The
 // file is bounded: the oldest lines go. Positions count every byte that was ever appended, so that

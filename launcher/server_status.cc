@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 namespace {

@@ -11,13 +11,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "compute/endpoint/link.h"
 #include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/machine/restart_loop.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
 #include "process/write_file.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 namespace {

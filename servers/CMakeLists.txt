@@ -1,2 +1,10 @@
-# Supervises stock database servers, wherever they run.
-hexad_library(hexad_servers DIRECTORIES . LINK hexad_control hexad_endpoint)
+# Ring 0.
+hexad_library(hexad_servers_core DIRECTORIES core LINK hexad_quorum)
+
+hexad_library(hexad_endpoint DIRECTORIES endpoint
+              LINK hexad_servers_core absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
+
+# Prepares and supervises stock database servers, wherever they run.
+hexad_library(hexad_servers DIRECTORIES . engines replicas
+              LINK hexad_control hexad_endpoint hexad_files OpenSSL::SSL PkgConfig::libpq PkgConfig::hiredis)
+hexad_embed(hexad_servers engines/scripts servers/engines/scripts.h hexad::launcher)

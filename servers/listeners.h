@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute/endpoint/sockets.h"
 #include "process/unique_fd.h"
+#include "servers/endpoint/sockets.h"
 
 namespace hexad::servers {
 

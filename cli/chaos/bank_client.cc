@@ -12,9 +12,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/servers/replicas/postgres_session.h"
-#include "launcher/servers/replicas/redis_session.h"
 #include "process/status_macros.h"
+#include "servers/replicas/postgres_session.h"
+#include "servers/replicas/redis_session.h"
 
 namespace hexad::chaos {
 namespace {

@@ -5,11 +5,11 @@
 #include "cli/chaos/workload.h"
 #include "cli/interrupt.h"
 #include "cli/verify/verification.h"
-#include "launcher/engines/engine.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/servers.h"
 #include "process/status_macros.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::chaos {
 namespace {

@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "cli/fault_marks.h"
 #include "cli/faults/end_fault.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
+#include "cli/status/fault_marks.h"
 #include "cli/target.h"
 #include "control/base/paste.h"
 

@@ -11,12 +11,12 @@
 #include "cli/report.h"
 #include "control/callers.h"
 #include "control/servers/server_wait.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::cli {
 namespace {

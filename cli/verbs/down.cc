@@ -5,9 +5,9 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "cli/fault_marks.h"
 #include "cli/faults/end_fault.h"
 #include "cli/format.h"
+#include "cli/status/fault_marks.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/fault_marks.h"
 #include "cli/faults/fault_timer.h"
 #include "cli/format.h"
 #include "cli/report.h"
+#include "cli/status/fault_marks.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"

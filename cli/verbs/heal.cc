@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/fault_marks.h"
 #include "cli/faults/end_fault.h"
 #include "cli/faults/fault_timer.h"
+#include "cli/status/fault_marks.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/link_plan.h"
 #include "process/status_macros.h"

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/fault_marks.h"
 #include "cli/faults/corrupt.h"
 #include "cli/faults/fault_timer.h"
 #include "cli/format.h"
+#include "cli/status/fault_marks.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/costs.h"

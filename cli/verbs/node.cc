@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "cli/fault_marks.h"
 #include "cli/hosts/commands.h"
+#include "cli/status/fault_marks.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/fault_marks.h"
 #include "cli/format.h"
 #include "cli/hosts/commands.h"
 #include "cli/past.h"
+#include "cli/status/fault_marks.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"

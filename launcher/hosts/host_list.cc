@@ -15,10 +15,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
-#include "launcher/engines/engine.h"
 #include "launcher/plan_cluster.h"
 #include "process/status_macros.h"
 #include "process/value_syntax.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::launcher {
 namespace {

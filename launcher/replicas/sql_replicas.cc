@@ -11,12 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "compute/endpoint/link.h"
 #include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "process/sockets.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 namespace {

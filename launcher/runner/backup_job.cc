@@ -8,14 +8,14 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "control/jobs/job_codec.h"
-#include "launcher/engines/engine.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/runner/running_job.h"
 #include "replication/backup/archiver.h"
 #include "replication/backup/maintenance.h"
 #include "replication/backup/scratch_file.h"
 #include "replication/core/refresh.h"
 #include "replication/store/open_archive.h"
+#include "servers/engines/engine.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

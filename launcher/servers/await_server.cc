@@ -4,12 +4,12 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/probe.h"
 #include "launcher/servers/server_process.h"
+#include "servers/endpoint/link.h"
+#include "servers/engines/probe.h"
 
 namespace hexad::launcher {
 namespace {

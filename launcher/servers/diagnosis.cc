@@ -7,8 +7,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/mariadb_session.h"
-#include "launcher/servers/probe.h"
+#include "servers/engines/mariadb_session.h"
+#include "servers/engines/probe.h"
 
 namespace hexad::launcher {
 namespace {

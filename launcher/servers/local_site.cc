@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "compute/endpoint/link.h"
 #include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
@@ -31,6 +30,7 @@
 #include "process/log_line.h"
 #include "process/log_rotation.h"
 #include "process/write_file.h"
+#include "servers/endpoint/link.h"
 #include "servers/supervisor.h"
 
 namespace hexad::launcher {

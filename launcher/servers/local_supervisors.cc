@@ -7,11 +7,11 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/engine.h"
 #include "launcher/machine/restart_loop.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "process/write_file.h"
+#include "servers/engines/engine.h"
 #include "servers/supervisor_core.h"
 
 namespace hexad::launcher {

@@ -13,7 +13,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -22,6 +21,7 @@
 #include "process/mount_table.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "launcher/engines/engine.h"
-#include "launcher/engines/knock_times.h"
-#include "launcher/engines/serve_script.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/probe.h"
 #include "quorum/base/types.h"
+#include "servers/engines/engine.h"
+#include "servers/engines/knock_times.h"
+#include "servers/engines/probe.h"
+#include "servers/engines/serve_script.h"
 #include "servers/supervisor_core.h"
 
 namespace hexad::launcher {

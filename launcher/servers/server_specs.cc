@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/servers/server_process.h"
+#include "servers/endpoint/link.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

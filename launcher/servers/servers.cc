@@ -7,10 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
 #include "control/base/micros_since.h"
 #include "control/volume_role.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/await_server.h"
@@ -26,6 +24,8 @@
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
+#include "servers/endpoint/link.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

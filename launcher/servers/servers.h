@@ -8,12 +8,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/engines/server_options.h"
 #include "launcher/launcher.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/endpoint/settings.h"
 #include "process/cache_settings.h"
 #include "proto/compute.pb.h"
+#include "servers/engines/server_options.h"
 
 namespace hexad::launcher {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "process/status_macros.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/engine.h"
 #include "launcher/machine/ports.h"
+#include "servers/engines/engine.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {

@@ -27,10 +27,10 @@
 #include "absl/strings/str_split.h"
 #include "compute/place_text.h"
 #include "control/base/wait.h"
-#include "launcher/engines/engine.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/process.h"
 #include "quorum/base/prng.h"
+#include "servers/engines/engine.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "launcher/engines/engine.h"
 #include "launcher/machine/ports.h"
+#include "servers/engines/engine.h"
 #include "tests/cluster/mounted_cluster.h"
 
 namespace hexad::cluster_test {

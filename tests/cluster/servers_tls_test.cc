@@ -20,12 +20,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "control/base/explain.h"
-#include "launcher/engines/engine.h"
-#include "launcher/engines/serve_script.h"
 #include "launcher/machine/process.h"
-#include "launcher/servers/probe.h"
-#include "launcher/servers/renewal.h"
 #include "process/read_file.h"
+#include "servers/engines/engine.h"
+#include "servers/engines/probe.h"
+#include "servers/engines/renewal.h"
+#include "servers/engines/serve_script.h"
 
 namespace hexad::launcher {
 namespace {

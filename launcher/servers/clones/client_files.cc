@@ -3,11 +3,11 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/password_hash.h"
-#include "launcher/engines/server_secrets.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
+#include "servers/engines/password_hash.h"
+#include "servers/engines/server_secrets.h"
 
 namespace hexad::launcher {
 

@@ -5,13 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
-#include "launcher/engines/password_hash.h"
-#include "launcher/engines/server_secrets.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
 #include "process/sockets.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
+#include "servers/engines/password_hash.h"
+#include "servers/engines/server_secrets.h"
 
 namespace hexad::launcher {
 

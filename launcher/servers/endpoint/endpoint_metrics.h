@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "compute/endpoint/core/router.h"
 #include "metrics/metrics_server.h"
+#include "servers/core/router.h"
 
 namespace hexad::launcher {
 

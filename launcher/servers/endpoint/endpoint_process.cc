@@ -17,7 +17,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/sockets.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
@@ -30,6 +29,7 @@
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_rotation.h"
+#include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
 namespace {

@@ -9,12 +9,12 @@
 #include <optional>
 #include <string>
 
-#include "compute/endpoint/forwarder.h"
-#include "compute/endpoint/link.h"
 #include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/pool/pools.h"
+#include "servers/endpoint/forwarder.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 

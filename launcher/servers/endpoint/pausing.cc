@@ -5,11 +5,11 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/link.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/local_supervisors.h"
 #include "process/write_file.h"
+#include "servers/endpoint/link.h"
 #include "servers/supervisor_core.h"
 
 namespace hexad::launcher {

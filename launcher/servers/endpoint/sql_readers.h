@@ -7,9 +7,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/forwarder.h"
-#include "compute/endpoint/link.h"
 #include "launcher/cluster_dir.h"
+#include "servers/endpoint/forwarder.h"
+#include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 

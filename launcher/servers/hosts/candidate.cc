@@ -11,7 +11,6 @@
 #include "absl/strings/str_join.h"
 #include "control/servers/candidates.h"
 #include "control/servers/cluster_file_watch.h"
-#include "launcher/engines/server_secrets.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/clones/clone_link.h"
 #include "launcher/servers/file_lock.h"
@@ -24,10 +23,11 @@
 #include "launcher/servers/lease_return.h"
 #include "launcher/servers/mount_exit.h"
 #include "launcher/servers/register_watch.h"
-#include "launcher/servers/renewal.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
+#include "servers/engines/renewal.h"
+#include "servers/engines/server_secrets.h"
 #include "servers/supervisor.h"
 
 namespace hexad::launcher {

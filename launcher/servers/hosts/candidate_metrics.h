@@ -10,10 +10,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/core/router.h"
 #include "control/base/wait.h"
 #include "control/servers/candidates.h"
 #include "metrics/metrics_server.h"
+#include "servers/core/router.h"
 
 namespace hexad::launcher {
 

@@ -9,7 +9,6 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "compute/endpoint/core/replica_lease.h"
 #include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
@@ -22,6 +21,7 @@
 #include "launcher/servers/hosts/registration.h"
 #include "launcher/servers/server_process.h"
 #include "process/status_macros.h"
+#include "servers/core/replica_lease.h"
 
 namespace hexad::launcher {
 namespace {

@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/serve_script.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/hosts/server_needs.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
+#include "servers/engines/serve_script.h"
 
 namespace hexad::launcher {
 namespace {

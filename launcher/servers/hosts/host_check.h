@@ -14,10 +14,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "control/servers/candidate_watch.h"
-#include "launcher/engines/engine.h"
 #include "launcher/machine/process.h"
 #include "launcher/servers/hosts/candidate_options.h"
 #include "process/cond_var.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::launcher {
 

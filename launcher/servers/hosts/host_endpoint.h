@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "compute/endpoint/forwarder.h"
 #include "control/servers/candidate_watch.h"
 #include "launcher/servers/hosts/candidate_options.h"
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/pool/pools.h"
 #include "launcher/servers/replicas/host_readers.h"
+#include "servers/endpoint/forwarder.h"
 #include "servers/listeners.h"
 
 namespace hexad::launcher {

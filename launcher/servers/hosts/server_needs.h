@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "control/servers/candidates.h"
-#include "launcher/engines/engine.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::launcher {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "compute/endpoint/forwarder.h"
 #include "control/servers/candidate_watch.h"
 #include "launcher/servers/hosts/candidate_options.h"
+#include "servers/endpoint/forwarder.h"
 
 namespace hexad::launcher {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/sockets.h"
 #include "launcher/machine/ports.h"
+#include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
 namespace {

@@ -17,9 +17,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "control/base/explain.h"
-#include "launcher/engines/pool_access.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/supervisor_times.h"
+#include "servers/engines/pool_access.h"
 
 namespace hexad::launcher {
 namespace {

@@ -14,10 +14,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/sockets.h"
 #include "launcher/machine/process.h"
 #include "launcher/servers/pool/pool_config.h"
 #include "launcher/servers/pool/pool_console.h"
+#include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
 

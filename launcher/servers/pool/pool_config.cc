@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "launcher/engines/pool_access.h"
 #include "launcher/machine/ports.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
+#include "servers/engines/pool_access.h"
 
 namespace hexad::launcher {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "compute/endpoint/sockets.h"
 #include "control/base/wait.h"
-#include "launcher/engines/serve_script.h"
+#include "servers/endpoint/sockets.h"
+#include "servers/engines/serve_script.h"
 
 namespace hexad::launcher {
 

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/pool_access.h"
 #include "process/sockets.h"
+#include "servers/engines/pool_access.h"
 
 namespace hexad::launcher {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "compute/endpoint/core/router.h"
 #include "control/server_register.h"
 #include "launcher/servers/pool/pool.h"
+#include "servers/core/router.h"
 
 namespace hexad::launcher {
 

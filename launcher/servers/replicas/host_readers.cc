@@ -1,7 +1,7 @@
 #include "launcher/servers/replicas/host_readers.h"
 
 #include "launcher/servers/supervisor_times.h"
-#include "servers/replica_placement.h"
+#include "servers/replicas/replica_placement.h"
 
 namespace hexad::launcher {
 

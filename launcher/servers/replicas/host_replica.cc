@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/server_secrets.h"
 #include "launcher/servers/endpoint/settings.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/pool/pool.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/status_macros.h"
+#include "servers/engines/server_secrets.h"
 
 namespace hexad::launcher {
 namespace {

@@ -11,12 +11,12 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/core/replica_lease.h"
-#include "compute/endpoint/forwarder.h"
 #include "control/servers/candidates.h"
 #include "launcher/servers/hosts/candidate_options.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/replicas/replica.h"
+#include "servers/core/replica_lease.h"
+#include "servers/endpoint/forwarder.h"
 
 namespace hexad::launcher {
 

@@ -9,8 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "compute/endpoint/link.h"
-#include "launcher/engines/secret_store.h"
 #include "launcher/faults.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
@@ -21,6 +19,8 @@
 #include "process/log_line.h"
 #include "process/log_rotation.h"
 #include "process/read_file.h"
+#include "servers/endpoint/link.h"
+#include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 namespace {

@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/endpoint/forwarder.h"
-#include "launcher/servers/replicas/moving_base.h"
 #include "launcher/servers/server_process.h"
 #include "process/sockets.h"
+#include "servers/endpoint/forwarder.h"
+#include "servers/replicas/moving_base.h"
 
 namespace hexad::launcher {
 namespace {

@@ -15,8 +15,8 @@
 #include "absl/status/statusor.h"
 #include "launcher/machine/process.h"
 #include "launcher/replicas/replica_files.h"
-#include "launcher/servers/replicas/replication.h"
 #include "process/cache_settings.h"
+#include "servers/replicas/replication.h"
 
 namespace hexad::endpoint {
 class Endpoint;

@@ -7,8 +7,8 @@
 #include <map>
 #include <optional>
 
-#include "compute/endpoint/core/router.h"
 #include "quorum/base/prng.h"
+#include "servers/core/router.h"
 #include "tests/sim/serving/standalone_run.h"
 #include "tests/sim/serving/workloads.h"
 

@@ -1,7 +1,7 @@
 // The second part of --endpoint: a replica on a host that reads its register slowly or not at all,
 // with clocks that drift. It checks that the lease has ended when a backtrack returns (I30), and that
 // prompt reads keep it.
-#include "compute/endpoint/core/replica_lease.h"
+#include "servers/core/replica_lease.h"
 #include "tests/sim/serving/standalone_run.h"
 #include "tests/sim/serving/workloads.h"
 

@@ -1,5 +1,5 @@
 // Which faults of the journal last, compared with what the cluster suffers now.
-#include "cli/fault_marks.h"
+#include "cli/status/fault_marks.h"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 // The forwarder on loopback sockets, and its link to supervisors.
-#include "compute/endpoint/forwarder.h"
+#include "servers/endpoint/forwarder.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -15,8 +15,8 @@
 #include <filesystem>
 #include <thread>
 
-#include "compute/endpoint/link.h"
-#include "compute/endpoint/sockets.h"
+#include "servers/endpoint/link.h"
+#include "servers/endpoint/sockets.h"
 
 namespace hexad::endpoint {
 namespace {

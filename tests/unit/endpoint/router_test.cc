@@ -1,5 +1,5 @@
 // Cases of the endpoint's router that the simulator (--endpoint) does not draw.
-#include "compute/endpoint/core/router.h"
+#include "servers/core/router.h"
 
 #include <gtest/gtest.h>
 

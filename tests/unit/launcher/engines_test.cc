@@ -15,11 +15,11 @@
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
 #include "control/certs/authority.h"
-#include "launcher/engines/engine.h"
-#include "launcher/engines/knock_times.h"
-#include "launcher/engines/secret_store.h"
-#include "launcher/engines/serve_script.h"
-#include "launcher/engines/server_options.h"
+#include "servers/engines/engine.h"
+#include "servers/engines/knock_times.h"
+#include "servers/engines/secret_store.h"
+#include "servers/engines/serve_script.h"
+#include "servers/engines/server_options.h"
 
 namespace hexad::launcher {
 namespace {

@@ -1,4 +1,4 @@
-#include "launcher/servers/replicas/replica_core.h"
+#include "servers/replicas/replica_core.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include "control/servers/clone_policy.h"
 #include "control/servers/manager_report.h"
 #include "servers/listeners.h"
-#include "servers/replica_placement.h"
+#include "servers/replicas/replica_placement.h"
 
 namespace hexad::control {
 namespace {

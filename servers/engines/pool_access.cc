@@ -1,0 +1,78 @@
+#include "servers/engines/pool_access.h"
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "control/base/explain.h"
+#include "process/read_file.h"
+#include "process/write_file.h"
+#include "servers/engines/password_hash.h"
+#include "servers/engines/scripts.h"
+#include "servers/engines/server_secrets.h"
+
+namespace hexad::launcher {
+namespace {
+
+std::string PoolPasswordFile(const std::string& recipe_dir) {
+  return recipe_dir + "/pool-password";
+}
+
+absl::StatusOr<std::string> EnsurePoolPassword(const std::string& recipe_dir,
+                                               const std::string& secrets_dir) {
+  auto password = ReadPoolPassword(recipe_dir, secrets_dir);
+  if (!secrets_dir.empty() || !absl::IsNotFound(password.status())) return password;
+  password = absl::BytesToHexString(SecureRandomBytes(16));
+  if (absl::Status saved =
+          process::WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600);
+      !saved.ok()) {
+    return saved;
+  }
+  return password;
+}
+
+// A pool logs in with the SCRAM keys that its clients gave it, and those depend on the salt. So the
+// salt must survive a restart, on any host.
+absl::StatusOr<std::string> HashWithClusterSalt(const std::string& secrets_dir) {
+  constexpr size_t kSaltBytes = 16;
+  const auto password = ReadServerPassword(secrets_dir);
+  if (!password.ok()) return password.status();
+  const auto authority = hexad::process::ReadFile(secrets_dir + "/ca.crt");
+  if (!authority.ok()) return authority.status();
+  return SaltedHashForPostgres(*password, Sha256Of(*authority).substr(0, kSaltBytes));
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ReadPoolPassword(const std::string& recipe_dir,
+                                             const std::string& secrets_dir) {
+  if (secrets_dir.empty()) return hexad::process::ReadFile(PoolPasswordFile(recipe_dir));
+  const auto password = ReadServerPassword(secrets_dir);
+  if (!password.ok()) return password.status();
+  return absl::BytesToHexString(Sha256Of(absl::StrCat(kPoolRole, " ", *password)));
+}
+
+PoolRules ReadPoolRules(const std::string& recipe_dir) {
+  const std::string text = hexad::process::ReadFile(recipe_dir + "/pool-rules").value_or("");
+  std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('\n', 1));
+  if (parts.first.find_first_not_of("0123456789abcdef") != std::string::npos) return {};
+  return {std::move(parts.first), std::move(parts.second)};
+}
+
+absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
+                                       const std::string& secrets_dir) {
+  std::string script = absl::StrCat("pool_role=", kPoolRole, "\n");
+  const auto password = EnsurePoolPassword(recipe_dir, secrets_dir);
+  if (!password.ok()) return password.status();
+  absl::StrAppend(&script, "pool_hash=", control::Quoted(HashForPostgres(*password)),
+                  "\nhba_checksum=", control::Quoted(kHbaChecksumSql), "\n", kPoolScript);
+  if (secrets_dir.empty()) return script;
+  const auto hash = HashWithClusterSalt(secrets_dir);
+  if (!hash.ok()) return hash.status();
+  return absl::StrCat(script, "password_hash=", control::Quoted(*hash), "\n");
+}
+
+std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, "\n", kNoPoolScript); }
+
+}  // namespace hexad::launcher

@@ -1,0 +1,69 @@
+#include "servers/engines/renewal.h"
+
+#include <algorithm>
+#include <csignal>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
+#include "servers/engines/access_dir.h"
+#include "servers/engines/mariadb_session.h"
+#include "servers/engines/probe.h"
+#include "servers/engines/server_secrets.h"
+
+namespace hexad::launcher {
+namespace {
+
+std::string DescribeResponse(std::string response) {
+  std::erase_if(response, [](unsigned char c) { return !absl::ascii_isprint(c); });
+  return response.empty() ? "it did not respond" : "it responded: " + response;
+}
+
+// These three return why the server did not reload its certificate; empty if it did.
+
+// PostgreSQL reports a failed reload only in its log.
+std::string ReloadPostgres(const ServerProbe& probe) {
+  const auto postmaster = probe.Listener();
+  return postmaster && kill(*postmaster, SIGHUP) == 0 ? "" : DescribeResponse("");
+}
+
+std::string ReloadMariadb(const ServerProbe& probe, const std::string& token) {
+  std::string response = LogInToMariadb(probe, kSupervisorAccount, token);
+  if (response.starts_with('\0')) response = QueryMariadb(probe, "FLUSH LOCAL SSL").erase(0, 4);
+  return response.starts_with('\0') ? "" : DescribeResponse(response);
+}
+
+// Setting the same path reloads the file.
+std::string ReloadRedis(const Engine& engine, const ServerProbe& probe, const std::string& token) {
+  const std::string response = probe.ExchangeLast(absl::StrCat(
+      engine.log_in(token), "CONFIG SET tls-cert-file ", kAccessPath, "/tls.pem\r\nQUIT\r\n"));
+  return response.starts_with("+OK\r\n+OK\r\n") ? "" : DescribeResponse(response);
+}
+
+}  // namespace
+
+absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
+  if (serving.secrets_dir.empty()) return absl::OkStatus();
+  const auto pem = ReadServerCertificate(serving.secrets_dir);
+  if (!pem.ok()) return pem.status();
+  const AccessDir access(serving.recipe_dir, serving.user);
+  if (access.IsLoaded(*pem)) return absl::OkStatus();
+  const auto token = access.ReadToken();
+  if (!token.ok()) return token.status();
+  // Until the server confirms, it may have either certificate.
+  if (absl::Status marked = access.MarkLoaded(""); !marked.ok()) return marked;
+  if (absl::Status installed = access.InstallCertificate(*pem); !installed.ok()) return installed;
+  const ServerProbe probe(engine, serving);
+  std::string failure = "this version cannot reload it";
+  if (engine.name == "postgres") failure = ReloadPostgres(probe);
+  if (engine.name == "mariadb") failure = ReloadMariadb(probe, *token);
+  if (engine.name == "redis") failure = ReloadRedis(engine, probe, *token);
+  if (failure.empty()) return access.MarkLoaded(*pem);
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {absl::StrCat(engine.title, " on volume ", serving.volume,
+                                       " did not load its new certificate"),
+                          failure, "if this repeats, restart the server"});
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,192 @@
+#include "servers/engines/serve_script.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "control/base/explain.h"
+#include "process/read_file.h"
+#include "process/write_file.h"
+#include "servers/engines/access_dir.h"
+#include "servers/engines/pool_access.h"
+#include "servers/engines/scripts.h"
+#include "servers/engines/server_options.h"
+#include "servers/engines/server_secrets.h"
+
+namespace hexad::launcher {
+namespace {
+
+void AddScriptLine(std::string& text, const std::string& line) {
+  absl::StrAppend(&text, text.empty() ? "" : "\n", line);
+}
+
+absl::Status RefusedToServe(const Engine& engine, const Serving& serving, const std::string& why,
+                            const std::string& next) {
+  return control::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat(engine.title, " could not start on volume ", serving.volume), why, next});
+}
+
+// Shell variables are not exported, so options appear in no process's arguments or environment.
+std::string ScriptVariables(const Engine& engine, const Serving& serving,
+                            const std::string& options) {
+  std::string engines;
+  for (const Engine& known : AllEngines()) AddScriptLine(engines, known.name);
+  std::string defaults;
+  for (const Setting& setting : engine.settings) {
+    AddScriptLine(defaults, engine.line(setting.name, setting.value));
+  }
+  std::string clone_names;
+  std::string clone_settings;
+  for (const Setting& setting : engine.in_a_clone) {
+    AddScriptLine(clone_names, setting.name);
+    AddScriptLine(clone_settings, engine.line(setting.name, setting.value));
+  }
+  std::string text;
+  const auto assign = [&text](const char* name, const std::string& value) {
+    absl::StrAppend(&text, name, "=", control::Quoted(value), "\n");
+  };
+  assign("engines", engines);
+  assign("engine", engine.name);
+  assign("volume", serving.volume);
+  assign("user", serving.user);
+  assign("temporary", serving.temporary);
+  assign("recipe_dir", serving.recipe_dir);
+  assign("port", absl::StrCat(serving.port));
+  assign("public_endpoint", serving.has_public_endpoint ? "true" : "false");
+  assign("cluster_flag", control::Command({}).substr(std::string_view("hexad").size()));
+  assign("defaults", defaults);
+  assign("options", options);
+  assign("clone_names", clone_names);
+  assign("clone_settings", clone_settings);
+  assign("replicas", serving.replicas ? absl::StrCat(*serving.replicas) : "");
+  const ReplicaSource source = serving.replica.value_or(ReplicaSource());
+  assign("primary_host", source.host);
+  assign("primary_port", serving.replica ? absl::StrCat(source.port) : "");
+  assign("primary_user", source.user);
+  assign("primary_password", source.password);
+  assign("slot", source.slot);
+  assign("replica_settings", source.settings);
+  return text;
+}
+
+// Creates the AccessDir, and returns its shell variables.
+absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& serving) {
+  if (serving.secrets_dir.empty()) return "access=\n";
+  const auto pem = ReadServerCertificate(serving.secrets_dir);
+  if (!pem.ok()) return pem.status();
+  const auto password = ReadServerPassword(serving.secrets_dir);
+  if (!password.ok()) return password.status();
+  const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
+  if (!token.ok()) return token.status();
+  return absl::StrCat("access=", kAccessPath, "\nsupervisor=", kSupervisorAccount,
+                      "\nauthority=", control::Quoted(serving.secrets_dir + "/ca.crt"),
+                      "\npassword_hash=", control::Quoted(engine.hash_password(*password)),
+                      "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");
+}
+
+absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (!error) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
+  for (const char* file : {"serve.sh", "lineage", "refusal", "notices", "imported"}) {
+    if (!error) std::filesystem::remove(directory / file, error);
+  }
+  if (!error) return absl::OkStatus();
+  return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot prepare ", directory.string()));
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
+                                                        const Serving& serving) {
+  if (absl::Status reset = ResetRecipeDirectory(serving.recipe_dir); !reset.ok()) return reset;
+  std::string options;
+  for (const ServerOption& option : ParseOptions(engine, serving.options)) {
+    if (!option.refusal.empty()) {
+      return RefusedToServe(
+          engine, serving,
+          absl::StrCat("its saved option ", option.name, " cannot be used: ", option.refusal),
+          control::Command({engine.name, serving.volume, "--reset=" + option.name}));
+    }
+    AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
+  }
+  const auto access = PrepareAccess(engine, serving);
+  if (!access.ok()) return access.status();
+  const auto pool =
+      serving.has_pool ? PoolScript(serving.recipe_dir, serving.secrets_dir) : NoPoolScript();
+  if (!pool.ok()) return pool.status();
+  const std::string path = serving.recipe_dir + "/serve.sh";
+  std::ofstream script(path);
+  script << ScriptVariables(engine, serving, options) << *access << *pool << kLibraryScript
+         << engine.script << "\n"
+         << kStepsScript;
+  script.close();
+  if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
+  std::error_code error;
+  std::filesystem::permissions(path, std::filesystem::perms::owner_read, error);
+  if (error) return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot protect ", path));
+  return std::vector<std::string>{
+      "/usr/bin/env",
+      "-i",
+      "PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin",
+      "LANG=C.UTF-8",
+      "/bin/sh",
+      path};
+}
+
+std::string LineageFile(const std::string& recipe_dir) { return recipe_dir + "/lineage"; }
+
+bool MayBeOverridden(const Engine& engine, const std::vector<std::string>& words,
+                     const std::string& root) {
+  if (words.empty() || engine.overrides == nullptr) return false;
+  const auto text = hexad::process::ReadFile(
+      absl::StrCat(root, "/", engine.name, "/data/", engine.settings_file));
+  return !text.ok() || std::ranges::any_of(engine.parse(words), [&](const ServerOption& option) {
+    return engine.overrides(*text, option);
+  });
+}
+
+absl::Status RepeatOptions(const Engine& engine, const std::vector<std::string>& words,
+                           const std::string& recipe_dir) {
+  std::string lines;
+  for (const ServerOption& option : engine.parse(words)) {
+    absl::StrAppend(&lines, option.name, "\t", option.line, "\n");
+  }
+  std::error_code error;
+  std::filesystem::create_directories(recipe_dir, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + recipe_dir);
+  return process::WriteFileAtomically(recipe_dir + "/repeated", lines, 0600);
+}
+
+bool ServesImportedData(const std::string& recipe_dir) {
+  return hexad::process::ReadFile(recipe_dir + "/imported").ok();
+}
+
+std::string NextAfterFailedStart(const Engine& engine, const std::string& volume,
+                                 bool uses_reserve) {
+  const char* for_space = uses_reserve ? "its crash recovery does not fit into the reserve: drop "
+                                         "another volume or enlarge the disks"
+                                       : "add --use-reserve";
+  return absl::StrCat(control::Command({"logs", volume}), "; if it has no space left, ", for_space,
+                      " (docs/guides/troubleshooting.md); if a setting is the cause, override it: ",
+                      control::Command({engine.name, volume}), " -- ", engine.option_syntax);
+}
+
+absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {
+  const auto text = hexad::process::ReadFile(serving.recipe_dir + "/refusal");
+  if (!text.ok()) return absl::IsNotFound(text.status()) ? absl::OkStatus() : text.status();
+  const std::pair<std::string, std::string> parts = absl::StrSplit(*text, absl::ByChar('\0'));
+  return RefusedToServe(engine, serving, parts.first, parts.second);
+}
+
+std::vector<std::string> RecipeNotices(const std::string& recipe_dir) {
+  const std::string text = hexad::process::ReadFile(recipe_dir + "/notices").value_or("");
+  return absl::StrSplit(text, '\n', absl::SkipEmpty());
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,36 @@
+#include "servers/replicas/replica_placement.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace hexad::servers {
+
+int PlaceReplica(std::vector<control::Candidate> hosts, const std::string& host, int replicas) {
+  const auto current = [replicas](const control::Candidate& one) {
+    return one.replica && one.replica->index <= replicas ? one.replica->index : 0;
+  };
+  std::erase_if(hosts, [](const auto& one) { return !one.fitness; });  // of an older release
+  std::ranges::sort(hosts, {}, [&](const control::Candidate& one) {
+    const bool is_broken = !one.is_fit() || one.phase == control::CandidatePhase::kFailed;
+    return std::tuple(is_broken, one.is_active(), current(one) == 0, one.name);
+  });
+  hosts.resize(std::min<size_t>(hosts.size(), replicas));
+  std::set<int> taken = {0};
+  std::vector<std::string> without;
+  for (const control::Candidate& one : hosts) {
+    if (!taken.insert(current(one)).second) {
+      without.push_back(one.name);
+    } else if (one.name == host) {
+      return current(one);
+    }
+  }
+  int index = 0;
+  for (const std::string& name : without) {
+    while (!taken.insert(index).second) ++index;
+    if (name == host) return index;
+  }
+  return 0;
+}
+
+}  // namespace hexad::servers
