@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "compute/io/clocks.h"
+#include "metrics/add_sample.h"
 #include "metrics/metrics_server.h"
 
 namespace hexad::launcher {
@@ -16,15 +17,8 @@ double InSeconds(int64_t micros) { return static_cast<double>(micros) / 1e6; }
 void AddJobMetrics(const control::JobId& id, const std::optional<control::JobReport>& report,
                    Families& families) {
   const auto add = [&](const std::string& name, const char* help, auto value) {
-    auto family = std::ranges::find(families, name, &prometheus::MetricFamily::name);
-    if (family == families.end()) {
-      using Type = prometheus::MetricType;
-      const Type type = name.ends_with("_total") ? Type::Counter : Type::Gauge;
-      family = families.insert(family, {name, help, type, {}});
-    }
-    prometheus::ClientMetric& metric = family->metric.emplace_back();
-    metric.label = {{"kind", NameOf(id.kind)}, {"volume", id.volume}};
-    metric.gauge.value = metric.counter.value = static_cast<double>(value);
+    metrics::AddSample(name, help, {{"kind", NameOf(id.kind)}, {"volume", id.volume}},
+                       static_cast<double>(value), families);
   };
   const bool is_up = report.has_value() && report->phase <= control::JobPhase::kRunning;
   add("hexad_job_up", "1 if this runner has the job, and it works", is_up);

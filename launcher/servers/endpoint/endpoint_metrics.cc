@@ -1,28 +1,14 @@
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 
-#include <algorithm>
+#include "metrics/add_sample.h"
 
 namespace hexad::launcher {
-
-void AddSample(const std::string& name, const char* help,
-               std::vector<prometheus::ClientMetric::Label> labels, double value,
-               metrics::MetricsServer::Families& families) {
-  auto family = std::ranges::find(families, name, &prometheus::MetricFamily::name);
-  if (family == families.end()) {
-    using Type = prometheus::MetricType;
-    const Type type = name.ends_with("_total") ? Type::Counter : Type::Gauge;
-    family = families.insert(family, {name, help, type, {}});
-  }
-  prometheus::ClientMetric& metric = family->metric.emplace_back();
-  metric.label = std::move(labels);
-  metric.gauge.value = metric.counter.value = value;
-}
 
 void AddEndpointMetrics(const std::string& volume, const endpoint::EndpointState& state,
                         metrics::MetricsServer::Families& families) {
   const auto add = [&](const std::string& suffix, const char* help, uint64_t value) {
-    AddSample("hexad_endpoint_" + suffix, help, {{"volume", volume}}, static_cast<double>(value),
-              families);
+    metrics::AddSample("hexad_endpoint_" + suffix, help, {{"volume", volume}},
+                       static_cast<double>(value), families);
   };
   add("clients", "Open connections, including those that wait", state.clients);
   add("waiting", "Connections that wait for a server", state.waiting);

@@ -6,6 +6,7 @@
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/supervisor_times.h"
+#include "metrics/add_sample.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -27,7 +28,7 @@ metrics::MetricsServer::Families CandidateMetrics::Collect() {
   for (const auto& [name, volume] : volumes_) {
     if (MonotonicMillis() >= volume.shown_until) continue;
     const auto add = [&](const char* metric, const char* help, bool value) {
-      AddSample(metric, help, {{"volume", name}}, value ? 1 : 0, families);
+      metrics::AddSample(metric, help, {{"volume", name}}, value ? 1 : 0, families);
     };
     const control::Candidate& own = volume.own;
     add("hexad_server_up", "1 if this host's database server responds",

@@ -1,7 +1,7 @@
 #include "launcher/servers/replicas/replica_metrics.h"
 
 #include "launcher/replicas/replica_files.h"
-#include "launcher/servers/endpoint/endpoint_metrics.h"
+#include "metrics/add_sample.h"
 
 namespace hexad::launcher {
 
@@ -10,9 +10,9 @@ void AddReplicaSamples(const std::string& volume, const control::ReplicaStatus& 
   const auto add = [&](const std::string& suffix, const char* help, std::optional<uint64_t> value,
                        double unit = 1) {
     if (!value) return;
-    AddSample("hexad_server_replica_" + suffix, help,
-              {{"volume", volume}, {"replica", status.name}}, static_cast<double>(*value) * unit,
-              families);
+    metrics::AddSample("hexad_server_replica_" + suffix, help,
+                       {{"volume", volume}, {"replica", status.name}},
+                       static_cast<double>(*value) * unit, families);
   };
   add("serving", "1 if it is streaming within --max-lag", status.state == "streaming" ? 1 : 0);
   add("lag_seconds", "It has every commit older than this", status.lag_us, 1e-6);
