@@ -41,6 +41,7 @@
 #include "compute/core/mtr.h"
 #include "compute/core/page_snapshot.h"
 #include "compute/core/user_error.h"
+#include "compute/core/volume_policy.h"
 #include "compute/failover/core/lease_terms.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/types.h"
@@ -314,6 +315,7 @@ struct VolumeEntry {
   quorum::Retention retention;  // at first; the manifest says what it is now
   quorum::Membership first_pg;
   quorum::ReplicationState replication = {};  // at first, as `retention`
+  VolumePolicy policy = {};
 
   // What volume recovery starts from.
   quorum::Manifest NamedManifest() const {
@@ -366,7 +368,7 @@ class Cluster {
   virtual absl::StatusOr<std::vector<VolumeEntry>> List() = 0;            // by name
   // Frees the name and deletes the data; nodes that are down delete theirs when a repairer next sees
   // them. Unless `force`: FAILED_PRECONDITION while a writer is heard, and UNAVAILABLE if too few
-  // nodes answer to tell.
+  // nodes answer to tell. PERMISSION_DENIED if it is protected.
   virtual absl::Status Drop(const std::string& name, bool force) = 0;
   virtual absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string& name,
                                                        const OpenOptions& options) = 0;

@@ -47,6 +47,13 @@ absl::Status CheckOptions(const CreateOptions& options) {
   return quorums.status();
 }
 
+// REQUIRES: others can see the use by now (servers/core/branch_expiry.h).
+absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
+  if (entry.policy.expire_ms == 0) return absl::OkStatus();
+  return ChangePolicy(registers, entry.name, entry.timeline,
+                      [](VolumePolicy& policy) { policy.NoteUse(WallClockNow().value() / 1'000); });
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topology& topology,
@@ -95,6 +102,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
                            : static_cast<uint32_t>(kDefaultPgBytes / options.page_size);
   entry.retention = options.retention;
   entry.replication = options.replication;
+  entry.policy.created_ms = WallClockNow().value() / 1'000;
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();
@@ -171,6 +179,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   entry.timeline = manifest.timeline;
   entry.retention = manifest.retention;
   entry.replication = manifest.replication;
+  entry.policy = {.parent = spec.parent, .created_ms = WallClockNow().value() / 1'000};
   absl::Status refused;
   const absl::Status named = ChangeName(spec.name, [&](const std::string& now) {
     auto value = RegisterClone(now, *before, entry);
@@ -180,6 +189,9 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   // A change that got no answer may still be decided: then it is a volume, and else an orphan.
   if (!named.ok() && named == refused) Forget(spec.name, manifest.timeline, manifest.pgs);
   if (!named.ok()) return named;
+  // A parent that has expired just now had no child yet, and the clone does not need its name.
+  if (auto used = RecordUse(registers_, *parent); !used.ok() && !absl::IsNotFound(used))
+    return used;
   return ClonedVolume{std::move(entry), made.cloned->forked_at};
 }
 
@@ -271,6 +283,7 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   if (auto may = nodes_->Require(Role::kCompute, "dropping a volume"); !may.ok()) return may;
   const auto entry = Find(name);
   if (!entry.ok()) return entry.status();
+  if (auto may = CheckUnprotected(entry->policy, name); !may.ok()) return may;
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
@@ -317,11 +330,14 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
+  if (options.backtrack && !options.read_only && options.claim.role == quorum::VolumeRole::kPrimary)
+    may = CheckUnprotected(entry->policy, name);
+  if (!may.ok()) return may;
   nodes_->directory->Refresh();
   OpenOptions cached = options;
   if (cache_.has_value() && (!options.read_only || options.follow))
     ApplyCacheSettings(*cache_, cached);
-  const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), std::move(cached));
+  const auto host = std::make_shared<VolumeHost>(nodes_, *entry, std::move(cached));
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   std::shared_ptr<Volume> volume(host.get(), [host](Volume*) { host->Close(); });
@@ -329,6 +345,8 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
     const absl::Status readable = CheckReadable(volume->Status().manifest.replication, name);
     if (!readable.ok()) return readable;
   }
+  if (!options.read_only) may = RecordUse(registers_, *entry);
+  if (!may.ok()) return may;
   return volume;
 }
 

@@ -6,6 +6,8 @@
 #include "compute/cache/cache_file.h"
 #include "compute/host/volume_host.h"
 #include "compute/host/volume_turn.h"
+#include "compute/io/grpc_node_calls.h"
+#include "compute/repair/catalog.h"
 #include "process/baton.h"
 #include "quorum/base/check.h"
 
@@ -21,6 +23,16 @@ constexpr Duration kLastVdlTimeout = Duration::Millis(250);
 constexpr int kNodesThatMayHang = 2;  // one AZ
 constexpr Duration kLocateTimeout = Duration::Seconds(5);
 constexpr Duration kBacktrackTimeout = Duration::Seconds(20);
+
+// The protection may be newer than the opening.
+absl::Status CheckNameUnprotected(const std::shared_ptr<const ClusterNodes>& nodes,
+                                  const std::string& name) {
+  const auto value =
+      RegisterClient(std::make_shared<GrpcNodeCalls>(nodes)).Read(NameKey(name), kLocateTimeout);
+  if (!value.ok()) return MakeUserError(UserError::kRetry, std::string(value.status().message()));
+  const auto wire = ParseName(name, *value);
+  return wire.ok() ? CheckUnprotected(PolicyOf(*wire), name) : wire.status();
+}
 
 }  // namespace
 
@@ -83,6 +95,9 @@ absl::StatusOr<backtrack::CommitsAround> VolumeHost::Locate(const backtrack::For
 }
 
 absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& target) {
+  if (options_.claim.role == quorum::VolumeRole::kPrimary) {  // a mirror follows its source
+    if (auto may = CheckNameUnprotected(nodes_, entry_.name); !may.ok()) return may;
+  }
   const auto wait = std::make_shared<BacktrackWait>();
   wait->event = nodes_->port->NewEvent();
   {

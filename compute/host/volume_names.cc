@@ -23,6 +23,7 @@ absl::StatusOr<std::optional<VolumeEntry>> DecodeName(const std::string& name,
   entry.pages_per_pg = wire->pages_per_pg();
   entry.first_pg.pg = PgId(wire->first_pg());
   entry.first_pg.write = wire->write();
+  entry.policy = PolicyOf(*wire);
   const auto roster = proto::RosterFromWire(wire->members());
   if (!roster.ok()) return roster.status();
   for (const quorum::RosterNode& node : *roster) {
@@ -58,6 +59,7 @@ std::string EncodeEntry(const VolumeEntry& entry) {
     proto::ToWire(quorum::RosterNode{member.node, member.az, member.incarnation},
                   wire.add_members());
   }
+  SetPolicy(entry.policy, wire);
   return wire.SerializeAsString();
 }
 
@@ -67,6 +69,7 @@ absl::StatusOr<std::string> RegisterVolume(const std::string& now, const VolumeE
   const auto wire = ParseName(entry.name, now);
   if (!wire.ok()) return wire.status();
   if (!IsFreeName(now, *wire)) {
+    if (TimelineId(wire->timeline()) == entry.timeline) return now;  // ours, with a newer policy
     return absl::AlreadyExistsError(absl::StrCat("volume ", entry.name, " exists already"));
   }
   // It had the name, by an attempt whose answer was lost, and somebody has dropped it.

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 
 namespace hexad::compute {
 namespace {
@@ -52,6 +53,29 @@ absl::StatusOr<v1::NameValue> ParseName(const std::string& name, const std::stri
 
 bool IsFreeName(const std::string& value, const v1::NameValue& wire) {
   return value.empty() || wire.freed() != 0;
+}
+
+VolumePolicy PolicyOf(const v1::NameValue& wire) {
+  const v1::NameValue::Policy& stored = wire.policy();
+  VolumePolicy policy{.parent = stored.parent(),
+                      .created_ms = stored.created_ms(),
+                      .is_protected = stored.is_protected(),
+                      .expire_ms = stored.expire_ms(),
+                      .used_ms = stored.used_ms(),
+                      .uses = stored.uses()};
+  if (!policy.IsValid()) policy.created_ms = policy.expire_ms = policy.used_ms = 0;
+  return policy;
+}
+
+void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire) {
+  if (policy == VolumePolicy()) return wire.clear_policy();
+  v1::NameValue::Policy& stored = *wire.mutable_policy();
+  stored.set_parent(policy.parent);
+  stored.set_created_ms(policy.created_ms);
+  stored.set_is_protected(policy.is_protected);
+  stored.set_expire_ms(policy.expire_ms);
+  stored.set_used_ms(policy.used_ms);
+  stored.set_uses(policy.uses);
 }
 
 absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,
@@ -105,11 +129,29 @@ absl::Status RecordDrop(RegisterClient& registers, TimelineId timeline, const st
 }
 
 absl::Status DropName(RegisterClient& registers, const std::string& name, TimelineId timeline,
-                      uint64_t random) {
+                      uint64_t random, const std::optional<VolumePolicy>& expired) {
   absl::Status recorded = RecordDrop(registers, timeline, name, kCatalogChangeTimeout);
   if (!recorded.ok()) return recorded;
-  const auto free = [&](const std::string& now) { return FreeName(now, name, timeline, random); };
+  const auto free = [&](const std::string& now) -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(const v1::NameValue wire, ParseName(name, now));
+    if (!IsFreeName(now, wire)) RETURN_IF_ERROR(CheckMayDrop(PolicyOf(wire), name, expired));
+    return FreeName(now, name, timeline, random);
+  };
   return registers.Change(NameKey(name), kCatalogChangeTimeout, free).status();
+}
+
+absl::Status ChangePolicy(RegisterClient& registers, const std::string& name, TimelineId timeline,
+                          absl::FunctionRef<void(VolumePolicy&)> change) {
+  const auto apply = [&](const std::string& now) -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(v1::NameValue wire, ParseName(name, now));
+    if (IsFreeName(now, wire) || TimelineId(wire.timeline()) != timeline)
+      return absl::NotFoundError(absl::StrCat("volume ", name, " was dropped meanwhile"));
+    VolumePolicy policy = PolicyOf(wire);
+    change(policy);
+    SetPolicy(policy, wire);
+    return wire.SerializeAsString();
+  };
+  return registers.Change(NameKey(name), kCatalogChangeTimeout, apply).status();
 }
 
 absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline) {

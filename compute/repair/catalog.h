@@ -7,10 +7,13 @@
 // So a drop that dies between its two writes leaves an intact volume.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "compute/core/volume_policy.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/core/health.h"
 #include "proto/node.pb.h"
@@ -26,6 +29,9 @@ std::string DropKey(TimelineId timeline);
 absl::StatusOr<v1::NameValue> ParseName(const std::string& name,
                                         const std::string& value);  // DATA_LOSS
 bool IsFreeName(const std::string& value, const v1::NameValue& wire);
+// Times that are out of range are dropped, so that the volume still opens, and does not expire.
+VolumePolicy PolicyOf(const v1::NameValue& wire);
+void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire);
 
 // Two changes of a name's register, as in compute/host/volume_names.h.
 // After this the timeline, which must have been made by now, does not get that name any more.
@@ -45,9 +51,12 @@ absl::StatusOr<Catalog> ReadCatalog(RegisterClient& registers, const std::set<Ti
 // `name` may be empty, for a timeline that never had one.
 absl::Status RecordDrop(RegisterClient& registers, TimelineId timeline, const std::string& name,
                         Duration timeout);
-// Records the drop, then frees the name.
+// Records the drop, then frees the name if CheckMayDrop allows that.
 absl::Status DropName(RegisterClient& registers, const std::string& name, TimelineId timeline,
-                      uint64_t random);
+                      uint64_t random, const std::optional<VolumePolicy>& expired = std::nullopt);
+// `change` may run more than once. NOT_FOUND if the name no longer points to `timeline`.
+absl::Status ChangePolicy(RegisterClient& registers, const std::string& name, TimelineId timeline,
+                          absl::FunctionRef<void(VolumePolicy&)> change);
 // OK if the timeline is dropped for good, so that its data may be deleted. Otherwise ABORTED.
 absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline);
 

@@ -15,23 +15,6 @@ namespace {
 constexpr Duration kDeleteTimeout = Duration::Seconds(2);
 constexpr Duration kOrphanTimeout = Duration::Seconds(5);
 
-// A writer is heard by a write quorum of the first PG, so only a read quorum can rule one out.
-absl::Status CheckNoWriter(const ClusterHealth& health, TimelineId timeline,
-                           const NamedVolume& volume) {
-  const auto pg = std::ranges::find(health.pgs, volume.first_pg,
-                                    [](const PgHealth& one) { return one.membership.pg; });
-  if (pg != health.pgs.end() && pg->written.contains(timeline)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("volume ", volume.name, " has a writer; stop it, or use --force"));
-  }
-  if (pg != health.pgs.end() && pg->membership.Quorums().CanRead(pg->listed)) {
-    return absl::OkStatus();
-  }
-  return absl::UnavailableError(
-      absl::StrCat("volume ", volume.name,
-                   " may have a writer: too few of its nodes respond; start them, or use --force"));
-}
-
 absl::Status DeleteCopies(NodeCalls& calls, const DropStep& step) {
   AddressedOrders orders;
   for (const auto& [node, pgs] : step.copies) {
@@ -54,6 +37,23 @@ void DeleteAtOnce(NodeCalls& calls, ClusterView view, TimelineId timeline) {
 }
 
 }  // namespace
+
+// A writer is heard by a write quorum of the first PG, so only a read quorum can rule one out.
+absl::Status CheckNoWriter(const ClusterHealth& health, TimelineId timeline,
+                           const NamedVolume& volume) {
+  const auto pg = std::ranges::find(health.pgs, volume.first_pg,
+                                    [](const PgHealth& one) { return one.membership.pg; });
+  if (pg != health.pgs.end() && pg->written.contains(timeline)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("volume ", volume.name, " has a writer; stop it, or use --force"));
+  }
+  if (pg != health.pgs.end() && pg->membership.Quorums().CanRead(pg->listed)) {
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      absl::StrCat("volume ", volume.name,
+                   " may have a writer: too few of its nodes respond; start them, or use --force"));
+}
 
 absl::Status DropVolume(const std::shared_ptr<NodeCalls>& calls, TimelineId timeline,
                         const NamedVolume& volume, bool force) {

@@ -12,8 +12,12 @@
 
 namespace hexad::compute {
 
-// Unless `force` is set: FAILED_PRECONDITION if the volume has a writer, and UNAVAILABLE if too few
-// members respond to rule one out.
+// FAILED_PRECONDITION if the volume has a writer, and UNAVAILABLE if too few members respond to rule
+// one out.
+absl::Status CheckNoWriter(const ClusterHealth& health, TimelineId timeline,
+                           const NamedVolume& volume);
+
+// `force` skips CheckNoWriter, but does not override a protection.
 absl::Status DropVolume(const std::shared_ptr<NodeCalls>& calls, TimelineId timeline,
                         const NamedVolume& volume, bool force);
 
