@@ -4,6 +4,7 @@
 
 #include "compute/io/register_client.h"
 #include "proto/node.pb.h"
+#include "quorum/sets/membership.h"
 
 namespace hexad::control {
 namespace {
@@ -21,6 +22,7 @@ void EncodeEndpointSpec(const EndpointSpec& spec, v1::ServerValue::Endpoint& wir
   wire.set_pooled_port(spec.pooled_port);
   wire.set_pooled_reader_port(spec.pooled_reader_port);
   wire.set_replica_port(spec.replica_port);
+  if (spec.pool_size != EndpointSpec().pool_size) wire.set_pool_size(spec.pool_size);
 }
 
 EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
@@ -32,7 +34,28 @@ EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
           .server_port = wire.server_port(),
           .pooled_port = wire.pooled_port(),
           .pooled_reader_port = wire.pooled_reader_port(),
-          .replica_port = wire.replica_port()};
+          .replica_port = wire.replica_port(),
+          .pool_size = wire.pool_size() == 0 ? EndpointSpec().pool_size : wire.pool_size()};
+}
+
+void EncodeShardSpec(const ShardSpec& spec, v1::ServerValue::Shard& wire) {
+  wire.set_group(spec.group);
+  wire.set_group_id(spec.group_id);
+  wire.set_index(spec.index);
+  wire.set_count(spec.count);
+  wire.set_bus_port(spec.bus_port);
+  for (const uint64_t lsn : spec.backtrack_to) wire.add_backtrack_to(lsn);
+  for (const uint64_t lsn : spec.clone_at) wire.add_clone_at(lsn);
+}
+
+ShardSpec DecodeShardSpec(const v1::ServerValue::Shard& wire) {
+  return {.group = wire.group(),
+          .group_id = wire.group_id(),
+          .index = wire.index(),
+          .count = wire.count(),
+          .bus_port = wire.bus_port(),
+          .backtrack_to = {wire.backtrack_to().begin(), wire.backtrack_to().end()},
+          .clone_at = {wire.clone_at().begin(), wire.clone_at().end()}};
 }
 
 std::string EncodeServerSpec(const ServerSpec& spec) {
@@ -53,6 +76,11 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   wire.set_origin(spec.origin);
   wire.set_clone_id(spec.clone_id);
   wire.set_mount_port(spec.mount_port);
+  for (const std::string& directory : spec.program_dirs) wire.add_program_dirs(directory);
+  wire.set_upgrade_version(spec.upgrade.version);
+  wire.set_upgrade_lsn(spec.upgrade.lsn);
+  wire.set_has_init_sql(spec.has_init_sql);
+  if (spec.shard.exists()) EncodeShardSpec(spec.shard, *wire.mutable_shard());
   return wire.SerializeAsString();
 }
 
@@ -72,7 +100,11 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .cache = {wire.cache_memory(), wire.cache_disk(), wire.cache_directory()},
                   .origin = wire.origin(),
                   .clone_id = wire.clone_id(),
-                  .mount_port = wire.mount_port()};
+                  .mount_port = wire.mount_port(),
+                  .program_dirs = {wire.program_dirs().begin(), wire.program_dirs().end()},
+                  .upgrade = {wire.upgrade_version(), wire.upgrade_lsn()},
+                  .has_init_sql = wire.has_init_sql(),
+                  .shard = DecodeShardSpec(wire.shard())};
   if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
   spec.yielding.assign(wire.yielding().begin(), wire.yielding().end());
@@ -104,12 +136,23 @@ bool EndpointSpec::IsValid() const {
          pause_after_ms <= kYearMs && max_lag_ms > 0 && max_lag_ms <= kYearMs &&
          is_port(server_port, exists()) && is_port(reader_port, replicas > 0) &&
          is_port(pooled_port, pool) && is_port(pooled_reader_port, pool && replicas > 0) &&
-         is_port(replica_port, false);
+         is_port(replica_port, false) && pool_size > 0 && pool_size <= kMaxPoolSize;
+}
+
+bool ShardSpec::IsValid() const {
+  if (!exists()) return *this == ShardSpec();
+  const auto fits = [this](const std::vector<uint64_t>& lsns) {
+    return lsns.empty() || std::ssize(lsns) == count;
+  };
+  return index >= 1 && index <= count && count <= kMaxShards && bus_port >= 0 &&
+         bus_port <= UINT16_MAX && quorum::CheckVolumeName(VolumeOf(count)).ok() &&
+         fits(backtrack_to) && fits(clone_at);
 }
 
 bool ServerSpec::IsValid() const {
   return generation > 0 && generation < UINT64_MAX / 2 && !engine.empty() &&
-         port >= (stopped ? 0 : 1) && port <= UINT16_MAX && endpoint.IsValid();
+         port >= (stopped ? 0 : 1) && port <= UINT16_MAX && endpoint.IsValid() && shard.IsValid() &&
+         upgrade.version.find_first_not_of("0123456789.") == std::string::npos;
 }
 
 std::set<int> ServerSpec::Ports() const {
@@ -119,13 +162,14 @@ std::set<int> ServerSpec::Ports() const {
                          endpoint.server_port,
                          endpoint.pooled_port,
                          endpoint.pooled_reader_port,
-                         endpoint.replica_port};
+                         endpoint.replica_port,
+                         shard.bus_port};
   ports.erase(0);
   return ports;
 }
 
 std::set<int> ServerSpec::PublicPorts() const {
-  return {port, endpoint.replicas > 0 ? endpoint.reader_port : port};
+  return {port, direct_port(), endpoint.replicas > 0 ? endpoint.reader_port : port};
 }
 
 absl::Status ServerRegister::Connect() {
@@ -173,9 +217,12 @@ absl::StatusOr<ServerSpec> ServerRegister::Advance(ServerSpec spec) {
       key_, compute::RegisterClient(nodes_).Change(key_, kServerWriteTimeout, replace));
 }
 
-absl::Status ServerRegister::Remove() {
+absl::Status ServerRegister::Remove(const std::optional<ServerSpec>& expected) {
   if (absl::Status connected = Connect(); !connected.ok()) return connected;
-  const auto clear = [](const std::string& /*current*/) { return std::string(); };
+  const auto clear = [&](const std::string& current) -> absl::StatusOr<std::string> {
+    if (!expected || DecodeServerSpec(key_, current).value_or(*expected) == *expected) return "";
+    return absl::AbortedError("another command changed the register " + key_);
+  };
   return compute::RegisterClient(nodes_).Change(key_, kServerWriteTimeout, clear).status();
 }
 

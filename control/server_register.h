@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,6 +18,8 @@
 namespace hexad::control {
 
 inline constexpr int kMaxReplicas = 15;
+inline constexpr int kMaxPoolSize = 1'000;
+inline constexpr int kMaxShards = 16;
 
 // What is in front of a server and beside it (docs/guides/replicas.md).
 //
@@ -33,10 +36,36 @@ struct EndpointSpec {
   int pooled_port = 0;
   int pooled_reader_port = 0;
   int replica_port = 0;  // on hosts, where other endpoints reach this host's replica
+  int pool_size = 20;    // server connections for each database and user
 
   bool operator==(const EndpointSpec&) const = default;
   bool exists() const { return replicas > 0 || pool || pause_after_ms > 0; }
   bool IsValid() const;
+};
+
+// Asks the next start for a major upgrade. A backtrack must withdraw it.
+struct UpgradeSpec {
+  std::string version = {};  // empty: none
+  uint64_t lsn = 0;          // of the stopped server; it also tells one attempt from the next
+
+  bool operator==(const UpgradeSpec&) const = default;
+};
+
+// A member of a Redis Cluster, whose volumes are GROUP-1 to GROUP-count (docs/guides/shards.md).
+struct ShardSpec {
+  std::string group = {};
+  uint64_t group_id = 0;  // random, and part of each node id
+  int index = 0;          // from 1
+  int count = 0;
+  int bus_port = 0;
+  // The first shard records an unfinished operation here, with an LSN for each shard.
+  std::vector<uint64_t> backtrack_to = {};
+  std::vector<uint64_t> clone_at = {};
+
+  bool operator==(const ShardSpec&) const = default;
+  bool exists() const { return count > 0; }
+  bool IsValid() const;
+  std::string VolumeOf(int shard) const { return group + "-" + std::to_string(shard); }
 };
 
 struct ServerSpec {
@@ -55,8 +84,12 @@ struct ServerSpec {
   std::vector<std::string> yielding = {};
   // Of a clone or restore on hosts (servers/clone_policy.h).
   std::string origin = {};  // the volume of `init --serve` that permits it
-  uint64_t clone_id = 0;    // its timeline, if the clone managers run it; otherwise 0
+  uint64_t clone_id = 0;    // unique, if the clone managers run it; otherwise 0
   int mount_port = 0;
+  std::vector<std::string> program_dirs = {};  // of --bin, the latest first; hosts ignore them
+  UpgradeSpec upgrade = {};
+  bool has_init_sql = false;  // it must not start without servers/init_scripts.h
+  ShardSpec shard = {};
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;
@@ -64,6 +97,7 @@ struct ServerSpec {
   uint64_t run_generation() const { return generation == adjusted_in ? adjusted_from : generation; }
   std::set<int> Ports() const;        // all that are assigned
   std::set<int> PublicPorts() const;  // that clients use
+  int direct_port() const { return endpoint.pool ? endpoint.pooled_port : port; }
   int server_port() const { return endpoint.exists() ? endpoint.server_port : port; }
 };
 
@@ -86,7 +120,8 @@ class ServerRegister {
   // Registers `spec` as the generation after `spec.generation`, which is 0 for an empty or damaged
   // register. ABORTED if the register has another generation.
   absl::StatusOr<ServerSpec> Advance(ServerSpec spec);
-  absl::Status Remove();
+  // ABORTED if `expected` is given, and the register has another spec.
+  absl::Status Remove(const std::optional<ServerSpec>& expected = std::nullopt);
 
  private:
   absl::Status Connect();

@@ -28,6 +28,22 @@ void EndpointSpecFields(control::JsonValue json, control::EndpointSpec& spec) {
   json.Field("server_port", spec.server_port);
   json.Field("pooled_port", spec.pooled_port);
   json.Field("pooled_reader_port", spec.pooled_reader_port);
+  json.OmittedIf(spec.pool_size == control::EndpointSpec().pool_size, "pool_size", spec.pool_size);
+}
+
+void UpgradeSpecFields(control::JsonValue json, control::UpgradeSpec& spec) {
+  json.Field("version", spec.version);
+  json.Field("lsn", spec.lsn);
+}
+
+void ShardSpecFields(control::JsonValue json, control::ShardSpec& spec) {
+  json.Field("group", spec.group);
+  json.Field("group_id", spec.group_id);
+  json.Field("index", spec.index);
+  json.Field("count", spec.count);
+  json.Field("bus_port", spec.bus_port);
+  json.OmittedIfEmpty("backtrack_to", spec.backtrack_to, control::ListOf(control::Unsigned()));
+  json.OmittedIfEmpty("clone_at", spec.clone_at, control::ListOf(control::Unsigned()));
 }
 
 void SavedServerFields(control::JsonValue json, SavedServer& server) {
@@ -41,6 +57,11 @@ void SavedServerFields(control::JsonValue json, SavedServer& server) {
   json.Defaulted("adjusted_in", server.spec.adjusted_in);
   json.Defaulted("adjusted_from", server.spec.adjusted_from);
   control::CacheSettingsField(json, server.spec.cache);
+  control::ServerSpec& spec = server.spec;
+  json.OmittedIf(spec.program_dirs.empty(), "program_dirs", spec.program_dirs);
+  json.OmittedIf(spec.upgrade.version.empty(), "upgrade", spec.upgrade, UpgradeSpecFields);
+  json.OmittedIf(!spec.has_init_sql, "has_init_sql", spec.has_init_sql);
+  json.OmittedIf(!spec.shard.exists(), "shard", spec.shard, ShardSpecFields);
   json.Field("error", server.error, StoryFields);
 }
 
@@ -108,7 +129,8 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + folder);
   const std::string text = ServerFileText(server, SavedServerFields);
   ASSIGN_OR_RETURN(const SavedServer stored, control::ReadJson(text, server, SavedServerFields));
-  if (stored.spec.options != server.spec.options) {
+  if (stored.spec.options != server.spec.options ||
+      stored.spec.program_dirs != server.spec.program_dirs) {
     return control::WrongUsage({"server options must be valid UTF-8", "",
                                 control::Command({server.spec.engine, "--help"})});
   }
