@@ -33,19 +33,26 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
       "Pool connections with PgBouncer; saved for later starts");
   CLI::Option* no_pool =
       verb.add_flag_callback("--no-pool", [&flags] { flags.pool = false; }, "Remove the pool");
+  CLI::Option* pool_size =
+      verb.add_option("--pool-size", flags.pool_size,
+                      "Server connections for each database and user (default: 20)")
+          ->type_name("N")
+          ->check(CLI::Range(1, control::kMaxPoolSize));
   verb.add_option("--pause-after", flags.pause_after,
                   "Pause after this long without a connection, such as 5m; a connection wakes it")
       ->type_name("DURATION|never");
   if (engine == "postgres") return;
   pool->group("");
   no_pool->group("");
+  pool_size->group("");
   if (engine != "mariadb") return;
   replicas->group("");
   max_lag->group("");
 }
 
 absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags) {
-  launcher::EndpointChange change{.replicas = flags.replicas, .pool = flags.pool};
+  launcher::EndpointChange change{
+      .replicas = flags.replicas, .pool = flags.pool, .pool_size = flags.pool_size};
   if (flags.pause_after == "never") {
     change.pause_after_ms = 0;
   } else if (flags.pause_after) {
@@ -68,6 +75,7 @@ nlohmann::ordered_json EndpointSettingsJson(const control::EndpointSpec& spec,
           {"reader_address",
            spec.replicas > 0 ? Json(absl::StrCat(host, ":", spec.reader_port)) : Json()},
           {"pool", spec.pool},
+          {"pool_size", spec.pool ? Json(spec.pool_size) : Json()},
           {"pause_after_ms", spec.pause_after_ms > 0 ? Json(spec.pause_after_ms) : Json()}};
 }
 

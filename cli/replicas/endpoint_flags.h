@@ -16,8 +16,9 @@ struct EndpointFlags {
   std::optional<bool> pool;
   std::optional<std::string> pause_after;
   std::optional<std::string> max_lag;
+  std::optional<int> pool_size;
 
-  bool any() const { return replicas || pool.has_value() || pause_after || max_lag; }
+  bool any() const { return replicas || pool.has_value() || pause_after || max_lag || pool_size; }
 };
 
 // Those that the engine lacks are hidden, so that their refusal can give the reason.

@@ -12,6 +12,9 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
   endpoint.pool = change.pool.value_or(endpoint.pool);
   endpoint.pause_after_ms = change.pause_after_ms.value_or(endpoint.pause_after_ms);
   endpoint.max_lag_ms = change.max_lag_ms.value_or(endpoint.max_lag_ms);
+  endpoint.pool_size = change.pool_size.value_or(endpoint.pool_size);
+  if (change.pool_size && !endpoint.pool)
+    return control::WrongUsage({"--pool-size needs a pool", "this server has none", "add --pool"});
   if (change.max_lag_ms && endpoint.replicas == 0) {
     return control::WrongUsage(
         {"--max-lag needs replicas", "this server has none", "add --replicas N"});
@@ -28,7 +31,7 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
          "differ from the primary's, so it could not share the volume",
          "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});
   }
-  if (engine != "postgres" && change.pool.value_or(false)) {
+  if (engine != "postgres" && (change.pool.value_or(false) || change.pool_size)) {
     return control::WrongUsage(
         {"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
   }

@@ -16,6 +16,7 @@ struct EndpointChange {
   std::optional<bool> pool = {};
   std::optional<int64_t> pause_after_ms = {};
   std::optional<int64_t> max_lag_ms = {};
+  std::optional<int> pool_size = {};
 };
 
 // Assigns no port.

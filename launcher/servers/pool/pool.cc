@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -18,7 +19,9 @@
 #include "absl/strings/str_replace.h"
 #include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/run_program.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/status_macros.h"
 #include "servers/engines/pool_access.h"
 
 namespace hexad::launcher {
@@ -45,6 +48,12 @@ std::vector<std::string> PoolCommand(const std::string& user) {
                                  R"(exec env -i LISTEN_PID=$$ LISTEN_FDS=2 "$0" "$1")",
                                  kPoolProgram, kPoolConfigFile});
   return command;
+}
+
+// Version 1.21 has the setting, but does not notice that DISCARD ALL removes the statements.
+bool CanTrackStatements() {
+  const std::string version = RunProgram({kPoolProgram, "--version"}).text;
+  return version.starts_with("PgBouncer ") && strverscmp(version.c_str(), "PgBouncer 1.22") >= 0;
 }
 
 std::string ConsoleText(const ConsoleRows::value_type& row, const char* column) {
@@ -120,9 +129,9 @@ void Pool::SetDraining(bool is_draining) {
   Wake();
 }
 
-void Pool::SetPauseAfter(int64_t pause_after_ms) {
+void Pool::Tune(int size, int64_t pause_after_ms) {
   const absl::MutexLock lock(&mutex_);
-  idle_timeout_ = PoolIdleTimeout(pause_after_ms);
+  tuning_ = {.size = size, .idle_timeout = PoolIdleTimeout(pause_after_ms)};
 }
 
 PoolState Pool::state() const {
@@ -164,13 +173,15 @@ void Pool::Run() {
 
 absl::StatusOr<bool> Pool::UpdateFiles() {
   mutex_.Lock();
-  const control::Millis idle_timeout = idle_timeout_;
+  PoolTuning tuning = tuning_;
   absl::StatusOr<std::string> password = password_;
   mutex_.Unlock();
   // A local server creates it at its first start.
   if (!password.ok()) password = ReadPassword();
   if (!password.ok() && !absl::IsNotFound(password.status())) return password.status();
-  PoolFiles files = MakePoolFiles(options_, password.value_or(""), idle_timeout);
+  tuning.tracks_statements = tracks_statements_;
+  if (capacity_.is_scarce()) tuning.idle_timeout = control::Millis(100);
+  PoolFiles files = MakePoolFiles(options_, password.value_or(""), tuning);
   if (files == files_) return false;
   if (absl::Status saved = WritePoolFiles(files, options_.directory + "/config"); !saved.ok()) {
     return saved;
@@ -180,6 +191,7 @@ absl::StatusOr<bool> Pool::UpdateFiles() {
 }
 
 absl::Status Pool::Launch() {
+  tracks_statements_ = CanTrackStatements();
   files_.clear();
   if (absl::Status written = UpdateFiles().status(); !written.ok()) return written;
   const auto console = PoolConsole::Listen(options_.directory);
@@ -215,7 +227,7 @@ absl::Status Pool::Watch(const ProcessIdentity& process) {
   }
   mutex_.Lock();
   const bool is_draining = is_draining_;
-  const bool may_stop = responded_ - used_ >= idle_timeout_;
+  const bool may_stop = responded_ - used_ >= tuning_.idle_timeout;
   mutex_.Unlock();
   if (is_draining != has_short_lifetime_) {
     const auto set = console_.Run(
@@ -223,7 +235,9 @@ absl::Status Pool::Watch(const ProcessIdentity& process) {
     if (!set.ok()) return set.status();
     has_short_lifetime_ = is_draining;
   }
-  status.Update(RejectStuckLogins(*pools));
+  const absl::Status has_room = is_draining ? absl::OkStatus() : CheckCapacity(*pools);
+  if (!has_room.ok()) failed_logins_.clear();
+  status.Update(has_room.ok() ? RejectStuckLogins(*pools) : has_room);
   if (may_stop) status.Update(StopIfUnused(process));
   return status;
 }
@@ -236,6 +250,24 @@ void Pool::Count(const ConsoleRows& pools) {
     if (ConsoleSum(pool, {"cl_active", "cl_waiting"}) > 0) used_ = responded_;
     state_.waiting += ConsoleSum(pool, {"cl_waiting"});
   }
+}
+
+absl::Status Pool::CheckCapacity(const ConsoleRows& pools) {
+  ServerCapacity::Use use;
+  for (const auto& pool : pools) {
+    const uint32_t open = ConsoleSum(pool, {"sv_active", "sv_idle", "sv_used", "sv_tested"});
+    use.connections += static_cast<int>(open);
+    use.is_refused |=
+        open + ConsoleSum(pool, {"sv_login"}) == 0 && ConsoleSum(pool, {"cl_waiting"}) > 0;
+  }
+  return capacity_.Step(use, MonotonicMillis(), [this]() -> absl::StatusOr<int> {
+    mutex_.Lock();
+    const absl::StatusOr<std::string> known = password_;
+    mutex_.Unlock();
+    ASSIGN_OR_RETURN(const std::string password, known.ok() ? known : ReadPassword());
+    return CountFreeConnections(
+        {options_.UpstreamHost(), options_.upstream_port, kPoolRole, password});
+  });
 }
 
 // PgBouncer looks a client's password up in the client's database. If that does not exist, the client

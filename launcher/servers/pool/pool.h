@@ -17,6 +17,7 @@
 #include "launcher/machine/process.h"
 #include "launcher/servers/pool/pool_config.h"
 #include "launcher/servers/pool/pool_console.h"
+#include "launcher/servers/pool/server_capacity.h"
 #include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
@@ -47,7 +48,7 @@ class Pool {
   // ones, so that clients wait. This replaces PAUSE, which aborts a server login in progress; PgBouncer
   // then takes the server for broken, and disconnects clients.
   void SetDraining(bool is_draining);
-  void SetPauseAfter(int64_t pause_after_ms);
+  void Tune(int size, int64_t pause_after_ms);
 
   const PoolOptions& options() const { return options_; }
   PoolState state() const;
@@ -60,6 +61,7 @@ class Pool {
   absl::Status Watch(const ProcessIdentity& process);
   absl::StatusOr<bool> UpdateFiles();  // true if one has changed
   void Count(const ConsoleRows& pools);
+  absl::Status CheckCapacity(const ConsoleRows& pools);
   absl::Status RejectStuckLogins(const ConsoleRows& pools);
   absl::StatusOr<bool> IsUnused();
   absl::Status StopIfUnused(const ProcessIdentity& process);
@@ -72,7 +74,7 @@ class Pool {
   mutable absl::Mutex mutex_;
   bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  control::Millis idle_timeout_ ABSL_GUARDED_BY(mutex_) = PoolIdleTimeout(0);
+  PoolTuning tuning_ ABSL_GUARDED_BY(mutex_);
   // Read around each restart, because a changed password reaches the server only then.
   absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) = ReadPassword();
   PoolState state_ ABSL_GUARDED_BY(mutex_);
@@ -83,6 +85,8 @@ class Pool {
   PoolConsole console_{options_.directory};
   PoolFiles files_;
   bool has_short_lifetime_ = false;  // as set in the running PgBouncer
+  bool tracks_statements_ = false;
+  ServerCapacity capacity_;
   control::Millis responded_{};
   control::Millis used_{};
   std::map<std::string, int> failed_logins_;  // observations, by database

@@ -16,7 +16,8 @@ namespace hexad::launcher {
 namespace {
 
 // The query repeats the checks of a login, which an open server connection would skip. The endpoint
-// holds a connection for 60 s.
+// holds a connection for 60 s. DISCARD ALL after each transaction keeps a client's settings, locks and
+// prepared statements from the next one.
 constexpr char kPoolSettings[] = R"ini([databases]
 * = host=$0 port=$1 auth_user=$2
 [pgbouncer]
@@ -26,8 +27,9 @@ auth_type = hba
 auth_hba_file = hba.conf
 auth_file = users.txt
 pool_mode = transaction
-default_pool_size = 20
-max_client_conn = 2000
+server_reset_query_always = 1
+default_pool_size = $5
+$6max_client_conn = 2000
 ignore_startup_parameters = extra_float_digits
 server_lifetime = $3
 server_idle_timeout = $4
@@ -68,6 +70,11 @@ hostssl all all ::/0 scram-sha-256
 
 }  // namespace
 
+std::string PoolOptions::UpstreamHost() const {
+  const bool is_wildcard = host == "[::]" || host == "0.0.0.0";
+  return is_wildcard ? "127.0.0.1" : HostPort{host, 0}.BareHost();
+}
+
 control::Millis PoolIdleTimeout(int64_t pause_after_ms) {
   if (pause_after_ms == 0) return control::Millis(60'000);
   return std::clamp(control::Millis(pause_after_ms / 2), control::Millis(100),
@@ -75,15 +82,14 @@ control::Millis PoolIdleTimeout(int64_t pause_after_ms) {
 }
 
 PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
-                        control::Millis idle_timeout) {
+                        const PoolTuning& tuning) {
   PoolFiles files = {{"users.txt", absl::StrCat("\"", kPoolRole, "\" \"", password, "\"\n")},
                      {"hba.conf", absl::Substitute(kPoolOwnRules, kPoolRole)}};
-  const bool is_wildcard = options.host == "[::]" || options.host == "0.0.0.0";
-  const std::string upstream = is_wildcard ? "127.0.0.1" : HostPort{options.host, 0}.BareHost();
   std::string& settings = files[kPoolConfigFile];
-  settings =
-      absl::Substitute(kPoolSettings, upstream, options.upstream_port, kPoolRole,
-                       kServerLifetimeSeconds, std::chrono::duration<double>(idle_timeout).count());
+  settings = absl::Substitute(
+      kPoolSettings, options.UpstreamHost(), options.upstream_port, kPoolRole,
+      kServerLifetimeSeconds, std::chrono::duration<double>(tuning.idle_timeout).count(),
+      tuning.size, tuning.tracks_statements ? "max_prepared_statements = 200\n" : "");
   const std::string& secrets = options.serving.secrets_dir;
   if (secrets.empty()) {
     // After a change of pg_hba.conf our copy could be laxer, so it then admits nobody.

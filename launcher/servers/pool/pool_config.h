@@ -24,14 +24,23 @@ struct PoolOptions {
   std::string directory = {};  // private to this pool; created if needed
   std::string log = {};
   endpoint::ListenFunction listen = endpoint::ListenAt;
+
+  std::string UpstreamHost() const;
 };
 
 // Idle server connections keep a server from pausing, so they are closed sooner then.
 control::Millis PoolIdleTimeout(int64_t pause_after_ms);
 
+// What can change while the pool has clients.
+struct PoolTuning {
+  int size = 1;
+  control::Millis idle_timeout = PoolIdleTimeout(0);
+  bool tracks_statements = false;  // PgBouncer prepares a client's statements again where needed
+};
+
 using PoolFiles = std::map<std::string, std::string>;  // by name
 PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
-                        control::Millis idle_timeout);
+                        const PoolTuning& tuning);
 // Only root and a process that starts in `directory` can read them, if its parent is private.
 absl::Status WritePoolFiles(const PoolFiles& files, const std::string& directory);
 

@@ -29,7 +29,7 @@ absl::Status Pools::Open(const control::ServerSpec& spec, const PoolOptions& sha
       if (!started.ok()) return started.status();
       pool = *std::move(started);
     }
-    pool->SetPauseAfter(settings.pause_after_ms);
+    pool->Tune(settings.pool_size, settings.pause_after_ms);
     return absl::OkStatus();
   };
   absl::Status status = start(writer_, "/pool", spec.port, settings.pooled_port);
