@@ -81,7 +81,9 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
                        control::ServerStatus& status) {
   const control::EndpointSpec& spec = server.spec.endpoint;
   if (!spec.exists() || server.spec.stopped) return;
-  status.endpoint = {.pool = spec.pool, .pause_after_ms = spec.pause_after_ms};
+  status.endpoint = {.pool = spec.pool,
+                     .pause_after_ms = spec.pause_after_ms,
+                     .direct_port = server.spec.direct_port()};
   const ProcessState process = dir.StateOf(kEndpoint);
   const auto report = process == ProcessState::kUp && !is_silent
                           ? endpoint::QueryEndpoint(dir.folder(), server.volume)

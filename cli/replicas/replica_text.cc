@@ -128,6 +128,7 @@ nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {
 nlohmann::ordered_json EndpointJson(const control::ServerStatus& server) {
   if (!server.endpoint) return nullptr;
   return {{"pool", server.endpoint->pool},
+          {"direct_port", server.endpoint->direct_port},
           {"pause_after_ms", NullIfUnset(server.endpoint->pause_after_ms)},
           {"clients", NullIfUnset(server.endpoint->clients)},
           {"waiting", server.endpoint->waiting},

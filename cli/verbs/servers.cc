@@ -2,16 +2,15 @@
 // itself, unchanged, on the files of a volume (docs/guides/databases.md).
 
 #include <functional>
-#include <iostream>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/format.h"
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
+#include "cli/servers/server_output.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "control/servers/candidates.h"
@@ -50,53 +49,6 @@ absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
   RETURN_IF_ERROR(launcher::CommandsOf(launcher).stop(launcher, engine, volume));
   if (session.json) session.Print({{"volume", volume}, {"engine", engine}, {"stopped", true}});
   return absl::OkStatus();
-}
-
-void PrintLocalServer(const launcher::RunningServer& server) {
-  const std::string& volume = server.volume;
-  const control::EndpointSpec& endpoint = server.spec.endpoint;
-  if (endpoint.replicas > 0) {
-    std::cout << "writer   " << server.address << "\nreaders  127.0.0.1:" << endpoint.reader_port
-              << "   " << Count(endpoint.replicas, "replica") << "\n";
-  }
-  if (endpoint.pause_after_ms > 0)
-    std::cout << volume << " at " << server.address << " pauses when idle; a connection wakes it\n";
-  const char* access =
-      server.is_imported
-          ? "The imported database keeps its accounts and passwords."
-          : "It listens on this machine only, and needs no password unless you set one.";
-  std::cout << "Connect:  " << server.connect << "\n"
-            << (server.spec.options.empty()
-                    ? access
-                    : "It runs with your options, which are saved for later starts.")
-            << "  Backtrack:  " << control::Command({"backtrack", volume, "--to", "-30s"})
-            << "    Clone:  "
-            << control::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
-}
-
-void PrintRunningServer(const Session& session, const launcher::RunningServer& server) {
-  if (session.json) {
-    nlohmann::ordered_json json{{"volume", server.volume},
-                                {"engine", server.spec.engine},
-                                {"address", server.address},
-                                {"connect", server.connect}};
-    json.update(EndpointSettingsJson(server.spec.endpoint,
-                                     server.address.substr(0, server.address.rfind(':'))));
-    if (!server.password_file.empty()) json["password_file"] = server.password_file;
-    if (!server.connect_readers.empty()) json["connect_readers"] = server.connect_readers;
-    return session.Print(json);
-  }
-  if (server.summary.empty()) {
-    PrintLocalServer(server);
-  } else {
-    session.Say(server.summary);
-    session.Say("Connect:  " + server.connect);
-    if (!server.connect_readers.empty()) session.Say("Readers:  " + server.connect_readers);
-  }
-  if (server.spec.use_reserve) {
-    session.Say("It may use the disk reserve. After deleting data, run: " +
-                control::Command({server.spec.engine, server.volume}));
-  }
 }
 
 absl::Status RunSwitch(const Session& session, const std::string& engine,

@@ -180,6 +180,7 @@ struct EndpointStatus {
   std::optional<uint32_t> clients = {};  // connected or waiting; nothing: it does not report
   uint32_t waiting = 0;
   std::string metrics = {};  // HOST:PORT, in a local cluster
+  int direct_port = 0;
 };
 
 struct ServerStatus {

@@ -13,7 +13,8 @@ void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
                         const Candidate* active, VolumePicture& volume) {
   if (!spec.endpoint.exists()) return;
   EndpointStatus endpoint{.pool = spec.endpoint.pool,
-                          .pause_after_ms = spec.endpoint.pause_after_ms};
+                          .pause_after_ms = spec.endpoint.pause_after_ms,
+                          .direct_port = spec.direct_port()};
   for (const Candidate& one : candidates) {
     if (!one.endpoint) {
       volume.server_status.notes.push_back(

@@ -1,0 +1,14 @@
+// How commands show a database server that they have started.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "cli/session.h"
+#include "launcher/servers/servers.h"
+
+namespace hexad::cli {
+
+nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server);
+void PrintRunningServer(const Session& session, const launcher::RunningServer& server);
+
+}  // namespace hexad::cli
