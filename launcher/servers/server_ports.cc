@@ -10,21 +10,35 @@
 namespace hexad::launcher {
 namespace {
 
-std::array<int*, 5> PortsOf(control::ServerSpec& spec) {
+std::array<int*, 6> PortsOf(control::ServerSpec& spec) {
   control::EndpointSpec& endpoint = spec.endpoint;
-  return {&spec.port, &endpoint.reader_port, &endpoint.server_port, &endpoint.pooled_port,
-          &endpoint.pooled_reader_port};
+  return {&spec.port,
+          &endpoint.reader_port,
+          &endpoint.server_port,
+          &endpoint.pooled_port,
+          &endpoint.pooled_reader_port,
+          &spec.shard.bus_port};
 }
 
 class PortChooser {
  public:
-  PortChooser(const ClusterDir& dir, control::ServerSpec own) : dir_(dir) {
+  PortChooser(const ClusterDir& dir, control::ServerSpec own, const control::RetiredPorts& retired)
+      : dir_(dir), retired_(retired) {
     for (const int* port : PortsOf(own)) taken_.insert(*port);
     for (const std::string& volume : ServerNames(dir)) {
       auto server = LoadServer(dir, volume);
       if (!server.ok()) continue;
       for (const int* port : PortsOf(server->spec)) taken_.insert(*port);
     }
+  }
+
+  void TakeBack(SavedServer& server) {
+    std::vector<int> blocks = ExtraPortBlocks(dir_.folder());
+    blocks.push_back(dir_.record().port_block);
+    retired_.GiveBack(server.volume, server.spec, [&](int port) {
+      return std::ranges::any_of(blocks, [port](int block) { return IsInBlock(port, block); }) &&
+             TakeIfFree(port);
+    });
   }
 
   absl::Status FillPublic(int& port) {
@@ -43,9 +57,11 @@ class PortChooser {
   }
 
  private:
-  bool Take(int port) { return taken_.insert(port).second && PortIsFree(port); }
+  bool Take(int port) { return retired_.Recency(port) == 0 && TakeIfFree(port); }
+  bool TakeIfFree(int port) { return taken_.insert(port).second && PortIsFree(port); }
 
   const ClusterDir& dir_;
+  const control::RetiredPorts& retired_;
   std::set<int> taken_;
 };
 
@@ -66,10 +82,12 @@ absl::StatusOr<int> FindExtraPort(const ClusterDir& dir, PortRange range,
   }
 }
 
-absl::Status AssignServerPorts(const ClusterDir& dir, SavedServer& server) {
+absl::Status AssignServerPorts(const ClusterDir& dir, SavedServer& server,
+                               const control::RetiredPorts& retired) {
   control::EndpointSpec& endpoint = server.spec.endpoint;
   const bool has_readers = endpoint.replicas > 0;
-  PortChooser chooser(dir, server.spec);
+  PortChooser chooser(dir, server.spec, retired);
+  chooser.TakeBack(server);
   if (endpoint.exists() && dir.StateOf(server.volume) == ProcessState::kDown &&
       !PortIsFree(endpoint.server_port)) {
     endpoint.server_port = 0;
@@ -78,6 +96,8 @@ absl::Status AssignServerPorts(const ClusterDir& dir, SavedServer& server) {
   if (has_readers) done.Update(chooser.FillPublic(endpoint.reader_port));
   if (endpoint.exists()) done.Update(chooser.Fill(endpoint.server_port, kInternalPorts));
   if (endpoint.pool) done.Update(chooser.Fill(endpoint.pooled_port, kInternalPorts));
+  if (server.spec.shard.exists())
+    done.Update(chooser.Fill(server.spec.shard.bus_port, kInternalPorts));
   if (endpoint.pool && has_readers) {
     done.Update(chooser.Fill(endpoint.pooled_reader_port, kInternalPorts));
   }

@@ -69,7 +69,10 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
     if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
   }
   server.spec.port = request.port.value_or(old.port);
-  if (absl::Status assigned = AssignServerPorts(dir, server); !assigned.ok()) return assigned;
+  // Without a quorum, EnsureVolume explains the failure.
+  RETURN_IF_ERROR(AssignServerPorts(
+      dir, server,
+      control::ReadRetiredPorts(launcher.cluster()).value_or(control::RetiredPorts())));
   absl::Status usable = CheckNotMountedByUser(dir, request.volume);
   if (old.stopped)
     usable.Update(CheckMayMount(
@@ -347,6 +350,8 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
     if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
     auto server = LoadServer(launcher.dir(), volume);
+    if (server.ok())
+      RETURN_IF_ERROR(control::RetirePorts(launcher.cluster(), volume, server->spec));
     if (server.ok() && server->spec.endpoint.exists()) return CommitStop(launcher, *server);
     return BeginStop(launcher, {volume});
   });

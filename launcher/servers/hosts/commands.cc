@@ -314,7 +314,9 @@ absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) 
   const control::Cluster cluster = launcher.cluster();
   RETURN_IF_ERROR(RemoveClientFiles(launcher.dir(), volume));
   ServerRegister source(cluster, volume);
-  if (absl::IsNotFound(source.Read().status())) return absl::OkStatus();
+  const auto spec = source.Read();
+  if (absl::IsNotFound(spec.status())) return absl::OkStatus();
+  if (spec.ok()) RETURN_IF_ERROR(control::RetirePorts(cluster, volume, *spec));
   if (absl::Status removed = source.Remove(); !removed.ok()) return removed;
   return control::AwaitNoServer(cluster, volume);
 }

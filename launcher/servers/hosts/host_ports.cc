@@ -20,13 +20,17 @@ int FirstPortOnHosts(const std::string& engine) {
 }
 
 // 0 if the range is full.
-int NextUnusedPort(const control::PortRange& range, uint64_t offset, const std::set<int>& used) {
+int NextUnusedPort(const control::PortRange& range, uint64_t offset, const std::set<int>& used,
+                   const control::RetiredPorts& retired) {
+  int best = 0;
   const uint64_t count = range.last - range.first + 1;
   for (uint64_t i = 0; i < count; ++i) {
     const int port = range.first + static_cast<int>((offset % count + i) % count);
-    if (!used.contains(port)) return port;
+    if (used.contains(port)) continue;
+    if (retired.Recency(port) == 0) return port;
+    if (best == 0 || retired.Recency(port) < retired.Recency(best)) best = port;
   }
-  return 0;
+  return best;
 }
 
 }  // namespace
@@ -48,9 +52,12 @@ absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spe
   }
   const bool is_clone = spec.clone_id != 0;
   const control::PortRange range = is_clone ? clones.range : control::PortRange{1024, UINT16_MAX};
+  clones.retired.GiveBack(
+      volume, spec, [&](int port) { return range.Contains(port) && used.insert(port).second; });
   const auto assign = [&](int& port, int preferred) {
     if (port == 0)
-      port = NextUnusedPort(range, is_clone ? clones.random : preferred - range.first, used);
+      port = NextUnusedPort(range, is_clone ? clones.random : preferred - range.first, used,
+                            clones.retired);
     used.insert(port);
     return port != 0;
   };
@@ -62,7 +69,8 @@ absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spe
         std::pair(&endpoint.server_port, endpoint.exists()),
         std::pair(&endpoint.pooled_port, endpoint.pool),
         std::pair(&endpoint.pooled_reader_port, endpoint.pool && has_replicas),
-        std::pair(&endpoint.replica_port, has_replicas)}) {
+        std::pair(&endpoint.replica_port, has_replicas),
+        std::pair(&spec.shard.bus_port, spec.shard.exists())}) {
     if (!is_needed && *port == 0) continue;
     if (*port == spec.port || running.contains(*port) || !range.Contains(*port)) *port = 0;
     has_all &= assign(*port, port == &endpoint.reader_port

@@ -8,12 +8,14 @@
 #include "absl/status/status.h"
 #include "control/server_register.h"
 #include "control/servers/clone_policy.h"
+#include "control/servers/retired_ports.h"
 
 namespace hexad::launcher {
 
 struct ClonePorts {
   control::PortRange range = {};
-  uint64_t random = 0;  // where to start, so that concurrent commands seldom collide
+  uint64_t random = 0;                 // where to start, so that concurrent commands seldom collide
+  control::RetiredPorts retired = {};  // also for other servers
 };
 
 // Assigns those that `spec` needs and lacks. Refuses a public port of another server that runs. `all`

@@ -86,7 +86,7 @@ absl::Status CheckReplicasFit(const Launcher& launcher, int replicas) {
 
 // Concurrent commands may choose the same ports, and at least one of them sees that afterwards.
 absl::Status LeaveSharedPorts(const control::Cluster& cluster, const ServerRequest& request,
-                              const control::PortRange& range, SpecChange& change) {
+                              ClonePorts ports, SpecChange& change) {
   constexpr int kAttempts = 10;
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ServerSpec& spec = change.after;
@@ -94,7 +94,8 @@ absl::Status LeaveSharedPorts(const control::Cluster& cluster, const ServerReque
     ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
     if (!SharesPort(request.volume, spec, all)) return absl::OkStatus();
     if (!request.port && spec.port != change.before.port) spec.port = 0;
-    const absl::Status assigned = AssignHostPorts(request.volume, spec, all, {range, RandomId()});
+    ports.random = RandomId();
+    const absl::Status assigned = AssignHostPorts(request.volume, spec, all, ports);
     if (!assigned.ok()) {
       change.before.generation = spec.generation;
       spec = change.before;
@@ -132,7 +133,9 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   ASSIGN_OR_RETURN(ServerSpec after,
                    ChooseCandidates(launcher, *engine, {volume, before}, callers));
   ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
-  ASSIGN_OR_RETURN(after, PlanServerOnHosts(after, request, all, {policy.ports, RandomId()}));
+  ClonePorts ports{policy.ports, RandomId()};
+  ASSIGN_OR_RETURN(ports.retired, control::ReadRetiredPorts(cluster));
+  ASSIGN_OR_RETURN(after, PlanServerOnHosts(after, request, all, ports));
   const bool is_clone = after.clone_id != 0;
   if (is_clone) RETURN_IF_ERROR(control::CheckPermitted(policy, volume, after));
   RETURN_IF_ERROR(CheckHostsKnowSettings(after, candidates));
@@ -145,7 +148,7 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   if (!change.has_new_settings && !restarts) return change;
   if (!restarts) SkipRestartIfPossible(before, after);
   ASSIGN_OR_RETURN(change.after, control::ServerRegister(cluster, volume).Advance(after));
-  if (is_clone) RETURN_IF_ERROR(LeaveSharedPorts(cluster, request, policy.ports, change));
+  if (is_clone) RETURN_IF_ERROR(LeaveSharedPorts(cluster, request, ports, change));
   return change;
 }
 
