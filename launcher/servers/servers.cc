@@ -356,7 +356,10 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
     return BeginStop(launcher, {volume});
   });
   const ClusterDir& dir = launcher.dir();
-  absl::Status done = stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
+  RETURN_IF_ERROR(stop.status());
+  // A clean shutdown would wait for a quorum that is gone. If the signal fails, AwaitStop escalates.
+  for (const Mount& mount : stop->mounts) Signal(mount.process, SIGKILL).IgnoreError();
+  absl::Status done = AwaitStop(launcher, *stop);
   if (done.ok()) done = control::ServerRegister(launcher.cluster(), volume).Remove();
   if (done.ok()) done = SecretStore(dir.secrets_folder(), volume).Remove();
   if (!done.ok()) return done;
