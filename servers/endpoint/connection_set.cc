@@ -19,10 +19,6 @@ constexpr int kAcceptBatch = 32;
 // A client that never notices the end of its session must not keep the server awake.
 constexpr Duration kLingerTimeout = Duration::Seconds(5);
 
-// The length and the code of PostgreSQL's CancelRequest. A process id and a key follow.
-constexpr std::string_view kCancelHeader("\x00\x00\x00\x10\x04\xd2\x16\x2e", 8);
-constexpr size_t kCancelBytes = 16;
-
 bool IsOutOfFiles() { return errno == EMFILE || errno == ENFILE; }
 
 uint32_t InterestOf(const Stream& from, const Stream& to) {
@@ -214,12 +210,8 @@ void ConnectionSet::HandleHangUp(ClientId id, Client& client, uint32_t events) {
 }
 
 // Only the backend that has the session knows its key. The others ignore the request.
-void ConnectionSet::CopyCancelRequest(ClientId id, Client& client, std::string_view first_chunk) {
-  if (!options_.is_postgres || client.route != Route::kReader ||
-      first_chunk.size() != kCancelBytes || !first_chunk.starts_with(kCancelHeader)) {
-    return;
-  }
-  client.cancel_request = first_chunk;
+void ConnectionSet::CopyCancelRequest(ClientId id, Client& client, std::string_view chunk) {
+  if (!options_.is_postgres || client.route != Route::kReader || !client.cancel.Feed(chunk)) return;
   for (const auto& [index, target] : backends_) {
     if (index == client.index) continue;
     PolledSocket& copy = client.cancel_copies.emplace_back(
@@ -237,9 +229,7 @@ void ConnectionSet::Pump(ClientId id, Client& client, bool is_front, uint32_t ev
   if ((events & (kWritable | kBroken)) != 0 && to.wants_write()) to.Flush(socket);
   if ((events & (kReadable | kBroken)) == 0 || !from.wants_read()) return;
   const std::string_view chunk = from.Copy(socket, other, poller_.scratch);
-  if (is_front && !chunk.empty() && !std::exchange(client.has_spoken, true)) {
-    CopyCancelRequest(id, client, chunk);
-  }
+  if (is_front) CopyCancelRequest(id, client, chunk);
 }
 
 void ConnectionSet::Settle(ClientId id, Client& client, Instant now) {
@@ -270,7 +260,7 @@ void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Inst
   if (is_front || tag == client.back->tag()) Pump(id, client, is_front, events);
   client.cancel_copies.remove_if([&](PolledSocket& copy) {
     if (copy.tag() != tag) return false;
-    const std::string& request = client.cancel_request;
+    const std::string& request = client.cancel.request();
     return events != kWritable ||
            send(copy.socket().fd(), request.data(), request.size(), MSG_NOSIGNAL) < 0 ||
            !copy.Watch(kReadable);

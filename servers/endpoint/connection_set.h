@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "servers/core/router.h"
+#include "servers/endpoint/cancel_request.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/endpoint/sockets.h"
 #include "servers/endpoint/stream.h"
@@ -99,10 +100,9 @@ class ConnectionSet {
     std::optional<PolledSocket> front;
     std::optional<PolledSocket> back;
     bool is_forwarded = false;
-    bool has_spoken = false;
     Stream up;
     Stream down;
-    std::string cancel_request;
+    CancelRequestReader cancel;
     std::list<PolledSocket> cancel_copies;  // the client sees the end when these have ended too
   };
   struct Check {
@@ -121,7 +121,7 @@ class ConnectionSet {
   void CollectChecks();
   void HandleHangUp(ClientId id, Client& client, uint32_t events);
   void Pump(ClientId id, Client& client, bool is_front, uint32_t events);
-  void CopyCancelRequest(ClientId id, Client& client, std::string_view first_chunk);
+  void CopyCancelRequest(ClientId id, Client& client, std::string_view chunk);
   void Settle(ClientId id, Client& client, Instant now);
   void Close(ClientId id);
 

@@ -14,6 +14,7 @@ set(under_test_bundle_fuzz hexad_control absl::str_format nlohmann_json::nlohman
 set(under_test_record_fuzz hexad_quorum)
 set(under_test_codec_fuzz hexad_proto)
 set(under_test_overlay_fuzz hexad_files)
+set(under_test_cancel_request_fuzz hexad_endpoint)
 set(under_test_pool_console_fuzz hexad_quorum)
 set(under_test_page_difference_fuzz hexad_compute_vfs)
 set(under_test_file_system_fuzz hexad_files_core)
