@@ -30,6 +30,7 @@ void Router::Leave(ClientId id) {
   } else if (const auto session = sessions_.extract(id)) {
     if (Backend* backend = Find(session.mapped())) --backend->clients;
     close_at_.erase(id);
+    fallbacks_.erase(id);
   }
 }
 
@@ -61,7 +62,7 @@ void Router::Offer(int index, uint64_t generation) {
   backends_[index] = Backend{.offer = ++offers_, .generation = generation};
   backends_changed_ = true;
   if (index != kWriterIndex) return;
-  writer_since_.reset();
+  wait_began_.reset();
   RequireGeneration(generation);
 }
 
@@ -106,7 +107,7 @@ bool Router::IsCurrent(int index, const Backend& backend) const {
 std::optional<int> Router::Choose(Route route, Instant now) const {
   if (activity_ == Activity::kPausing || activity_ == Activity::kPaused) return std::nullopt;
   const bool awaits_replica =
-      route == Route::kReader && now < writer_since_.value_or(now) + replica_wait_;
+      route == Route::kReader && now < wait_began_.value_or(now) + replica_wait_;
   std::optional<int> best;
   for (const auto& [index, backend] : backends_) {
     if (route == Route::kWriter && index != kWriterIndex) break;
@@ -128,6 +129,33 @@ void Router::Detach(Pending& client) {
   if (phase == Phase::kConnecting) --backend->connecting;
 }
 
+void Router::TrackReplicas(Instant now) {
+  bool has_replica = false;
+  bool is_reachable = false;
+  for (const auto& [index, backend] : backends_) {
+    if (index == kWriterIndex || !IsCurrent(index, backend)) continue;
+    has_replica = true;
+    is_reachable = is_reachable || !backend.retry_at;
+  }
+  if (std::exchange(had_replica_, has_replica) && !has_replica) wait_began_.reset();
+  if (!wait_began_) wait_began_ = now;
+  if (now < *wait_began_ + replica_wait_) next_deadline_ = *wait_began_ + replica_wait_;
+  replica_since_ = is_reachable ? std::optional(replica_since_.value_or(now)) : std::nullopt;
+}
+
+void Router::CloseFallbacks(Instant now, std::vector<Effect>& effects) {
+  if (!replica_since_) return;
+  if (now < *replica_since_ + kFallbackGrace) {
+    next_deadline_ = std::min(next_deadline_, *replica_since_ + kFallbackGrace);
+    return;
+  }
+  for (const ClientId id : std::exchange(fallbacks_, {})) {
+    INVARIANT(sessions_.at(id).index == kWriterIndex);
+    Leave(id);
+    effects.push_back({Effect::Kind::kClose, id});
+  }
+}
+
 void Router::DrainSessions(Instant now, std::vector<Effect>& effects) {
   if (std::exchange(backends_changed_, false)) {
     std::erase_if(backends_, [&](const auto& entry) {
@@ -146,6 +174,7 @@ void Router::DrainSessions(Instant now, std::vector<Effect>& effects) {
     }
     INVARIANT(Find(sessions_.at(id)) == nullptr);
     sessions_.erase(id);
+    fallbacks_.erase(id);
     effects.push_back({Effect::Kind::kClose, id});
     return true;
   });
@@ -182,6 +211,8 @@ bool Router::Advance(ClientId id, Pending& client, Instant now, std::vector<Effe
   }
   if (client.phase == Phase::kCleared) {
     sessions_.emplace(id, client.target);
+    if (client.route == Route::kReader && client.target.index == kWriterIndex)
+      fallbacks_.insert(id);
     effects.push_back({Effect::Kind::kForward, id});
     return false;
   }
@@ -218,9 +249,9 @@ void Router::StepActivity(Instant now) {
 std::vector<Router::Effect> Router::Step(Instant now) {
   std::vector<Effect> effects;
   next_deadline_ = Instant::Never();
-  if (!writer_since_) writer_since_ = now;
-  if (now < *writer_since_ + replica_wait_) next_deadline_ = *writer_since_ + replica_wait_;
+  TrackReplicas(now);
   DrainSessions(now, effects);
+  CloseFallbacks(now, effects);
   for (auto at = pending_.begin(); at != pending_.end();) {
     if (Advance(at->first, at->second, now, effects)) {
       ++at;

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "quorum/base/instant.h"
@@ -70,6 +71,8 @@ class Router {
 
   static constexpr Duration kRetryDelay = Duration::Millis(20);
   static constexpr Duration kConnectTimeout = Duration::Seconds(3);
+  // Readers that fell back to the writer are closed once a replica has served for this long.
+  static constexpr Duration kFallbackGrace = Duration::Seconds(5);
 
   explicit Router(const RouterOptions& options) : options_(options) {}
 
@@ -88,7 +91,7 @@ class Router {
   void Remove(int index);  // withdraws it, and closes its sessions at once
   void SetDrainTimeout(Duration timeout) { drain_timeout_ = timeout; }
   // Replicas start after their primary, and a session never moves. So for this long after a writer is
-  // offered, readers wait for a replica instead of going to the writer.
+  // offered or the last replica is withdrawn, readers wait for a replica instead of going to the writer.
   void SetReplicaWait(Duration wait) { replica_wait_ = wait; }
   // Withdraws older replicas. Newer ones get no client yet.
   void RequireGeneration(uint64_t generation);
@@ -134,6 +137,8 @@ class Router {
   bool IsCurrent(int index, const Backend& backend) const;
   std::optional<int> Choose(Route route, Instant now) const;
   void Detach(Pending& client);
+  void TrackReplicas(Instant now);
+  void CloseFallbacks(Instant now, std::vector<Effect>& effects);
   void DrainSessions(Instant now, std::vector<Effect>& effects);
   // Returns whether the client is still pending.
   bool Advance(ClientId id, Pending& client, Instant now, std::vector<Effect>& effects);
@@ -147,7 +152,10 @@ class Router {
   std::map<ClientId, Instant> close_at_;  // of some sessions
   Duration drain_timeout_;
   Duration replica_wait_;
-  std::optional<Instant> writer_since_;  // set by the first Step after its offer
+  std::optional<Instant> wait_began_;     // the next Step sets it, if it is empty
+  bool had_replica_ = false;              // at the last Step
+  std::optional<Instant> replica_since_;  // while one accepts connections
+  std::set<ClientId> fallbacks_;          // the sessions of readers on the writer
   std::array<size_t, 2> pending_by_route_{};
   uint64_t generation_ = 0;
   uint64_t offers_ = 0;

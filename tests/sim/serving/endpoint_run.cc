@@ -162,7 +162,7 @@ class EndpointWorld {
   void Close(ClientId id, const Client& client) {
     check_.Note(now_, "client ", id, " is closed");
     if (client.is_forwarded) {
-      check_.Expect(client.backend != kWriterIndex, "a writer's session was closed");
+      check_.Expect(client.route == Route::kReader, "a writer's session was closed");
     } else if (client.was_rejected) {
       ++counts_["rejected"];
     } else {

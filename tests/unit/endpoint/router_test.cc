@@ -29,6 +29,30 @@ TEST(EndpointRouter, ReadersOfANewWriterWaitBrieflyForAReplica) {
   EXPECT_EQ(router.Step(now + kWait).at(0).backend, kWriterIndex);
 }
 
+TEST(EndpointRouter, ReadersLeaveTheWriterOnceAReplicaIsBack) {
+  Router router({});
+  router.SetReplicaWait(Duration::Seconds(3));
+  router.Offer(kWriterIndex, 1);
+  router.Offer(1, 1);
+  router.Step(Instant());
+  Instant now = Instant() + Duration::Seconds(60);
+  router.Withdraw(1);
+  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
+  EXPECT_TRUE(router.Step(now).empty());
+  now = router.NextDeadline();
+  ASSERT_TRUE(router.Arrive(2, Route::kWriter, true, now));
+  ASSERT_EQ(router.Step(now).size(), 2U);
+  router.Connected(1);
+  router.Connected(2);
+  router.Step(now);
+  router.Offer(1, 1);
+  EXPECT_TRUE(router.Step(now).empty());
+  ASSERT_EQ(router.NextDeadline(), now + Router::kFallbackGrace);
+  EXPECT_EQ(router.Step(router.NextDeadline()).at(0).client, 1U);
+  EXPECT_EQ(router.state().writer_sessions, 1U);
+  router.CheckInvariants();
+}
+
 TEST(EndpointRouter, AWithdrawnReplicaDrainsAndTheWriterKeepsItsSessions) {
   Router router({});
   router.SetDrainTimeout(Duration::Seconds(5));
