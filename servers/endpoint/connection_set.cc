@@ -9,6 +9,8 @@
 #include <chrono>
 #include <utility>
 
+#include "servers/endpoint/outbound_connections.h"
+
 namespace hexad::endpoint {
 namespace {
 
@@ -268,6 +270,13 @@ void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Inst
   Settle(id, client, now);
 }
 
+// A subscriber that paused would make its publisher retain all WAL.
+bool ConnectionSet::WriterFollowsAnother() const {
+  const auto writer = backends_.find(kWriterIndex);
+  return writer != backends_.end() && writer->second.backend.pids.size() > 1 &&
+         HasOutboundConnection(writer->second.backend.pids[1]);
+}
+
 Instant ConnectionSet::Advance(Instant now) {
   CollectChecks();
   Instant next = Instant::Never();
@@ -282,6 +291,9 @@ Instant ConnectionSet::Advance(Instant now) {
   while (std::exchange(needs_step_, false) || now >= router_.NextDeadline()) {
     const Activity before = router_.activity();
     for (const Router::Effect& effect : router_.Step(now)) Execute(effect, now);
+    if (before == Activity::kRunning && router_.activity() == Activity::kPausing &&
+        WriterFollowsAnother())
+      MutableRouter().NoteRunning();
     if (router_.activity() != before && options_.on_request) options_.on_request();
   }
   poller_.waiting += router_.waiting() - std::exchange(counted_waiting_, router_.waiting());

@@ -124,6 +124,7 @@ class ConnectionSet {
   void CopyCancelRequest(ClientId id, Client& client, std::string_view chunk);
   void Settle(ClientId id, Client& client, Instant now);
   void Close(ClientId id);
+  bool WriterFollowsAnother() const;
 
   SharedPoller& poller_;
   const EndpointOptions options_;

@@ -27,7 +27,7 @@ struct Backend {
   int index = kWriterIndex;
   uint64_t generation = 0;
   std::string address = {};  // HOST:PORT
-  // Processes of this machine. Once one has exited or got SIGKILL, the backend is withdrawn before
+  // Of its mount and its server, on this machine. Once one has exited or got SIGKILL, the backend is withdrawn before
   // another client is handed to it.
   std::vector<int> pids = {};
   std::string source = {};  // IP address to connect from, if it is of the backend's family
