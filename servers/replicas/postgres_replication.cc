@@ -13,6 +13,7 @@ namespace hexad::launcher {
 namespace {
 
 constexpr int kOldestReplicatedPostgres = 13;  // which can limit the WAL of a slot
+constexpr int kNewestReplicatedPostgres = 18;  // whose pg_control the overlay reads
 constexpr uint64_t kMaxWalAtStart = uint64_t{16} << 20;
 constexpr uint64_t kWalPageBytes = 8192;
 
@@ -159,8 +160,11 @@ class PostgresReplication final : public Replication {
 
   absl::Status CheckPrimary() {
     if (absl::Status connected = primary_.Connect(); !connected.ok()) return connected;
-    if (primary_.major_version() < kOldestReplicatedPostgres) {
-      return Refuse(absl::StrCat("replicas need PostgreSQL ", kOldestReplicatedPostgres), "");
+    if (primary_.major_version() < kOldestReplicatedPostgres ||
+        primary_.major_version() > kNewestReplicatedPostgres) {
+      return Refuse(absl::StrCat("replicas need PostgreSQL ", kOldestReplicatedPostgres, " to ",
+                                 kNewestReplicatedPostgres),
+                    "");
     }
     const std::string letters = options_.alone ? "[ab]" : std::string(1, options_.letter);
     absl::Status dropped = DropReplicaSlots(

@@ -13,10 +13,12 @@ constexpr size_t kStateAt = 16;
 constexpr size_t kCheckpointAt = 32;
 constexpr size_t kRedoAt = 40;
 constexpr size_t kBlockSizeAt = 216;
-constexpr size_t kCrcAt = 288;
+constexpr size_t kCrcBefore18At = 288;
+constexpr size_t kCrcOf18At = 292;
 
 constexpr uint32_t kVersion13To16 = 1300;
 constexpr uint32_t kVersion17 = 1700;
+constexpr uint32_t kVersion18 = 1800;
 
 }  // namespace
 
@@ -30,15 +32,18 @@ uint32_t Crc32c(std::string_view bytes) {
 }
 
 absl::StatusOr<ControlFile> ParseControlFile(std::string_view bytes) {
-  if (bytes.size() < kCrcAt + sizeof(uint32_t)) {
+  if (bytes.size() < kCrcBefore18At + sizeof(uint32_t)) {
     return absl::DataLossError(absl::StrCat("pg_control has only ", bytes.size(), " bytes"));
   }
   const auto field = [bytes](size_t at) { return LoadLe<uint32_t>(bytes.data() + at); };
-  if (field(kVersionAt) != kVersion13To16 && field(kVersionAt) != kVersion17) {
-    return absl::UnimplementedError(absl::StrCat("pg_control has version ", field(kVersionAt),
-                                                 "; a base moves only for PostgreSQL 13 to 17"));
+  const uint32_t version = field(kVersionAt);
+  if (version != kVersion13To16 && version != kVersion17 && version != kVersion18) {
+    return absl::UnimplementedError(absl::StrCat("pg_control has version ", version,
+                                                 "; a base moves only for PostgreSQL 13 to 18"));
   }
-  if (field(kCrcAt) != Crc32c(bytes.substr(0, kCrcAt))) {
+  const size_t crc_at = version == kVersion18 ? kCrcOf18At : kCrcBefore18At;
+  if (bytes.size() < crc_at + sizeof(uint32_t) ||
+      field(crc_at) != Crc32c(bytes.substr(0, crc_at))) {
     return absl::DataLossError("pg_control has a wrong checksum");
   }
   if (field(kBlockSizeAt) != kBlockBytes) {

@@ -31,7 +31,8 @@ inline std::string ControlFileBytes(ServerState state, uint64_t redo, uint32_t v
   StoreLe(&bytes[32], redo);
   StoreLe(&bytes[40], redo);
   StoreLe<uint32_t>(&bytes[216], kBlockBytes);
-  StoreLe(&bytes[288], Crc32c(std::string_view(bytes).substr(0, 288)));
+  const size_t crc_at = version == 1800 ? 292 : 288;
+  StoreLe(&bytes[crc_at], Crc32c(std::string_view(bytes).substr(0, crc_at)));
   return bytes;
 }
 

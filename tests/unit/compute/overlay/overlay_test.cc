@@ -316,6 +316,7 @@ TEST(OverlayControlFile, ReadsARealFileAndRejectsAnyDamage) {
     EXPECT_FALSE(ParseControlFile(bytes.substr(0, i)).ok()) << i;
   }
   EXPECT_TRUE(ParseControlFile(ControlFileBytes(ServerState::kInProduction, 1, 1700)).ok());
+  EXPECT_TRUE(ParseControlFile(ControlFileBytes(ServerState::kInProduction, 1, 1800)).ok());
   EXPECT_TRUE(absl::IsUnimplemented(
       ParseControlFile(ControlFileBytes(ServerState::kInProduction, 1, 1201)).status()));
   EXPECT_FALSE(ParseControlFile(ControlFileBytes(static_cast<ServerState>(7), 1)).ok());
