@@ -72,6 +72,7 @@ struct Deployment {
   std::vector<uint64_t> lineage =
       {};  // a random id for each of the latest serials, the newest last
   control::PortRange clone_ports = {};
+  std::vector<control::EnginePrograms> programs = {};
 
   control::ClonePolicy Clones() const;
   std::optional<control::Pod> FirstPod() const;  // if the Helm chart runs it

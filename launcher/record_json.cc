@@ -87,6 +87,7 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.OmittedIf(deployment.server_names.empty(), "server_names", deployment.server_names);
   json.OmittedIf(deployment.clone_ports == control::PortRange(), "clone_ports",
                  deployment.clone_ports, control::PortRangeFields);
+  json.OmittedIfEmpty("programs", deployment.programs, ListOf(control::EngineProgramsFields));
 }
 
 void ClusterRecordFields(JsonValue json, ClusterRecord& record) {

@@ -180,6 +180,10 @@ void AddInit(CLI::App& app, Session& session) {
                    "Add a server that any host can run: postgres, mariadb or redis")
       ->type_name("ENGINE[:VOLUME[:PORT]]")
       ->allow_extra_args(false);
+  verb->add_option("--bin", request.programs,
+                   "Where the hosts have an engine's programs, if they are not Debian's")
+      ->type_name("ENGINE=DIR")
+      ->allow_extra_args(false);
   verb->add_option("--clone-ports", request.clone_ports,
                    "Ports for the servers of clones and restores (default: 7700-7999)")
       ->type_name("FIRST-LAST");

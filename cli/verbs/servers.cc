@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
+#include "cli/servers/programs_option.h"
 #include "cli/servers/server_output.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -39,6 +40,7 @@ struct ServerOptions {
   int port = 0;  // 0: not given
   bool stop = false;
   std::string switch_to;
+  std::string program_dir;
   bool use_reserve = false;
   process::CacheSettings cache;
   EndpointFlags endpoint;
@@ -123,7 +125,8 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.cache = options.cache;
   request.options = {.set = std::move(words), .reset = options.reset};
   request.endpoint = *change;
-  RETURN_IF_ERROR(launcher::CheckEndpointSupported(engine.name, *change));
+  request.program_dir = options.program_dir;
+  RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
   ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
   PrintRunningServer(session, server);
@@ -153,6 +156,7 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                    "Move the server to this host, which must stand by")
       ->type_name("HOST")
       ->excludes("--stop", "--port", "--reset", "--use-reserve", "OPTIONS");
+  AddProgramsOption(*verb, options->program_dir)->excludes("--stop", "--switch-to");
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,
                          "Page caches, saved for later starts; a change restarts the server");

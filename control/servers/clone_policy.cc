@@ -23,12 +23,18 @@ void PortRangeFields(JsonValue json, PortRange& ports) {
   json.RequireValid(ports.IsValid());
 }
 
+void EngineProgramsFields(JsonValue json, EnginePrograms& programs) {
+  json.Field("engine", programs.engine);
+  json.Field("directories", programs.directories);
+}
+
 void ClonePolicyFields(JsonValue json, ClonePolicy& policy) {
   json.Field("origins", policy.origins, ListOf([](JsonValue one, ClonePolicy::Origin& origin) {
                one.Field("volume", origin.volume);
                one.Field("engine", origin.engine);
              }));
   json.Field("ports", policy.ports, PortRangeFields);
+  json.OmittedIfEmpty("programs", policy.programs, ListOf(EngineProgramsFields));
 }
 
 absl::StatusOr<ClonePolicy> LoadClonePolicy(const std::string& cluster_file) {

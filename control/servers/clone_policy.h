@@ -24,6 +24,12 @@ struct PortRange {
   bool IsValid() const { return 1024 <= first && first <= last && last <= UINT16_MAX; }
 };
 
+// Of `hexad init --bin`.
+struct EnginePrograms {
+  std::string engine;
+  std::vector<std::string> directories = {};
+};
+
 struct ClonePolicy {
   struct Origin {
     std::string volume;
@@ -32,12 +38,14 @@ struct ClonePolicy {
 
   std::vector<Origin> origins = {};  // these have units of their own
   PortRange ports = {};
+  std::vector<EnginePrograms> programs = {};  // also for the origins
 
   bool IsOrigin(const std::string& volume) const;
 };
 
 // Field lists (control/json/fields.h).
 void PortRangeFields(JsonValue json, PortRange& ports);
+void EngineProgramsFields(JsonValue json, EnginePrograms& programs);
 void ClonePolicyFields(JsonValue json, ClonePolicy& policy);
 
 // From bundle.json beside the cluster file. That of an older release permits nothing.

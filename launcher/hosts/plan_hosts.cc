@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "launcher/hosts/host_list.h"
 #include "launcher/plan_cluster.h"
 #include "process/status_macros.h"
+#include "servers/engines/engine.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -241,6 +243,24 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
   return absl::OkStatus();
 }
 
+absl::Status AddPrograms(const std::string& text, Deployment& deployment) {
+  const std::string engine = text.substr(0, text.find('='));
+  std::string directory = text.substr(std::min(text.size(), engine.size() + 1));
+  while (directory.ends_with('/')) directory.pop_back();
+  const bool is_path =
+      directory.starts_with('/') && std::ranges::all_of(directory, absl::ascii_isprint);
+  if (FindEngine(engine) == nullptr || !(is_path || directory == kDefaultPrograms)) {
+    return control::WrongUsage(
+        {"--bin is invalid", "it must be ENGINE=DIR with an absolute ASCII path, or ENGINE=default",
+         "--bin postgres=/opt/postgresql-18/bin"});
+  }
+  std::vector<control::EnginePrograms>& all = deployment.programs;
+  auto own = std::ranges::find(all, engine, &control::EnginePrograms::engine);
+  if (own == all.end()) own = all.insert(own, {.engine = engine});
+  PreferPrograms(directory, own->directories);
+  return absl::OkStatus();
+}
+
 absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
   const std::string what = "--clone-ports is invalid";
   const char* example = "--clone-ports 7700-7999";
@@ -320,6 +340,8 @@ absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRec
   ClusterRecord& record = plan->record;
   if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
   if (request.rename) RETURN_IF_ERROR(RenameHosts(*request.rename, *plan));
+  for (const std::string& text : request.programs)
+    RETURN_IF_ERROR(AddPrograms(text, record.deployment));
   if (request.clone_ports) RETURN_IF_ERROR(SetClonePorts(*request.clone_ports, record.deployment));
   if (request.server_names) {
     ASSIGN_OR_RETURN(record.deployment.server_names, ParseServerNames(*request.server_names));

@@ -32,6 +32,7 @@ struct InitRequest {
   std::optional<std::string> server_names = {};
   std::optional<std::string> rename = {};  // hosts that keep their disks
   std::optional<std::string> clone_ports = {};
+  std::vector<std::string> programs = {};  // ENGINE=DIR
 };
 
 struct HostsPlan {

@@ -20,6 +20,7 @@
 #include "launcher/servers/metrics_port.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/secret_store.h"
 
@@ -76,7 +77,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   const auto found = EngineOf(server);
   if (!found.ok()) return found.status();
   const Engine& engine = **found;
-  if (absl::Status installed = CheckInstalled(engine); !installed.ok()) return installed;
+  RETURN_IF_ERROR(CheckInstalled(engine, server.spec.program_dirs));
   auto options =
       SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options);
   if (!options.ok()) return options.status();
@@ -109,11 +110,11 @@ absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
                           "use the version that created volume " + server.volume});
 }
 
-absl::Status CheckInstalled(const Engine& engine) {
-  if (engine.IsInstalled()) return absl::OkStatus();
-  return control::Failed(
-      absl::StatusCode::kNotFound,
-      {engine.title + " is not installed", "there is no " + engine.program, engine.install});
+absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs) {
+  if (engine.IsInstalled(program_dirs)) return absl::OkStatus();
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {engine.title + " is not installed", "it is not at " + engine.program,
+                          engine.install + ", or name its directory with --bin"});
 }
 
 absl::Status CheckServerPortFree(const SavedServer& server) {
@@ -157,6 +158,7 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   serving.port = server.spec.server_port();
   if (server.spec.endpoint.exists()) serving.replicas = server.spec.endpoint.replicas;
   serving.has_pool = server.spec.endpoint.pool;
+  serving.program_dirs = server.spec.program_dirs;
   return serving;
 }
 

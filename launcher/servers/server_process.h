@@ -21,7 +21,7 @@
 namespace hexad::launcher {
 
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
-absl::Status CheckInstalled(const Engine& engine);
+absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs);
 absl::Status CheckServerPortFree(const SavedServer& server);
 // Empty unless this process is root.
 std::string ServerUser(const Engine& engine);

@@ -64,7 +64,8 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
   SavedServer server{.volume = request.volume, .spec = *std::move(spec)};
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
-  if (absl::Status installed = CheckInstalled(**engine); !installed.ok()) return installed;
+  if (!request.program_dir.empty()) PreferPrograms(request.program_dir, server.spec.program_dirs);
+  RETURN_IF_ERROR(CheckInstalled(**engine, server.spec.program_dirs));
   if (server.spec.endpoint.pool) {
     if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
   }
@@ -253,37 +254,6 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
 
 }  // namespace
 
-absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
-                                                const ServerRequest& request) {
-  const bool never_started =
-      old.port == 0 && old.options.empty();  // then the recipe checks the data
-  if (old.engine != request.engine && !never_started) {
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
-                           {absl::StrCat("volume ", request.volume, " holds data of ", old.engine),
-                            "", control::Command({old.engine, request.volume})});
-  }
-  control::ServerSpec spec = old;
-  spec.engine = request.engine;
-  spec.stopped = false;
-  spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
-  spec.cache = old.cache.With(request.cache);
-  if (absl::Status valid = ApplyEndpointChange(request.endpoint, spec); !valid.ok()) return valid;
-  return spec;
-}
-
-absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
-                                   const absl::Status& cause) {
-  const control::Story story = control::StoryOf(cause);
-  return control::Failed(
-      cause.code(),
-      {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,
-                    " does not start on it"),
-       absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-       undo == 0 ? story.next
-                 : "undo the backtrack: " +
-                       control::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
-}
-
 absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request) {
   const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
   FileLock awake = AwakeLock(launcher.dir(), request.volume);
@@ -334,6 +304,7 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
   SavedServer server{.volume = settings.volume};
   if (known.ok()) server.spec = known->spec;
   server.spec.engine = engine->name;
+  if (!settings.spec.program_dirs.empty()) server.spec.program_dirs = settings.spec.program_dirs;
   server.spec.stopped = true;
   std::vector<std::string>& options = server.spec.options = settings.spec.options;
   const std::vector<std::string> references = TakeReferences(options);

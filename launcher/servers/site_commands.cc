@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "control/upgrade.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
@@ -22,14 +23,40 @@ absl::StatusOr<control::ServerSpec> CurrentSpec(Launcher& launcher, const std::s
   return server.spec;
 }
 
+absl::Status CheckLocalPaths(const ServerRequest& request) {
+  const std::string& directory = request.program_dir;
+  const Engine& engine = *FindEngine(request.engine);
+  if (directory.empty() || directory == kDefaultPrograms) return absl::OkStatus();
+  if (directory.find_first_of("\n\"\\") != std::string::npos)
+    return control::WrongUsage(
+        {"--bin has a line break, a double quote or a backslash", "", "rename that directory"});
+  if (!engine.ProgramIn(directory).empty()) return absl::OkStatus();
+  return control::WrongUsage(
+      {absl::StrCat(directory, " has no ", engine.title, " server"), "",
+       "give --bin the directory of " + engine.program.substr(engine.program.rfind('/') + 1)});
+}
+
 }  // namespace
 
 const SiteCommands& CommandsOf(const Launcher& launcher) {
-  static constexpr SiteCommands kLocal{Serve,        StopServer,          SaveStoppedServer,
-                                       ForgetServer, BacktrackWithServer, /*stores_secrets=*/true};
-  static constexpr SiteCommands kHosts{ServeOnHosts, StopServerOnHosts, SaveStoppedServerOnHosts,
+  static constexpr SiteCommands kLocal{CheckLocalPaths,        Serve,        StopServer,
+                                       SaveStoppedServer,      ForgetServer, BacktrackWithServer,
+                                       /*stores_secrets=*/true};
+  static constexpr SiteCommands kHosts{CheckPathsOnHosts,   ServeOnHosts,
+                                       StopServerOnHosts,   SaveStoppedServerOnHosts,
                                        ForgetServerOnHosts, BacktrackOnHosts};
   return launcher.record().on_hosts() ? kHosts : kLocal;
+}
+
+absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request) {
+  RETURN_IF_ERROR(CheckEndpointSupported(request.engine, request.endpoint));
+  RETURN_IF_ERROR(CommandsOf(launcher).check_paths(request));
+  for (const auto& [is_used, what] :
+       {std::pair(!request.program_dir.empty(), "--bin"),
+        std::pair(request.endpoint.pool_size.has_value(), "--pool-size")}) {
+    if (is_used) RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, what));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status InheritServer(Launcher& launcher, const std::string& parent,

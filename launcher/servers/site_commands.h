@@ -10,6 +10,7 @@
 namespace hexad::launcher {
 
 struct SiteCommands {
+  absl::Status (*check_paths)(const ServerRequest& request);
   // Returns once it accepts clients. If it fails to start, the previous spec is restored.
   absl::StatusOr<RunningServer> (*serve)(Launcher& launcher, const ServerRequest& request);
   // It keeps its port and options, and stays down until it is served again.
@@ -27,6 +28,9 @@ struct SiteCommands {
 };
 
 const SiteCommands& CommandsOf(const Launcher& launcher);
+
+// Refuses what the engine, the site or the cluster's level does not support.
+absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
 
 // Gives a new clone a stopped server with its parent's options, which may require a password.
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);

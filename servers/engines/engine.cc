@@ -9,12 +9,32 @@ namespace hexad::launcher {
 std::string LastOf(const std::string& pattern) {
   glob_t found{};
   std::string last;
-  if (glob(pattern.c_str(), 0, nullptr, &found) == 0) last = found.gl_pathv[found.gl_pathc - 1];
+  if (glob(pattern.c_str(), GLOB_BRACE, nullptr, &found) == 0)
+    last = found.gl_pathv[found.gl_pathc - 1];
   globfree(&found);
   return last;
 }
 
-bool Engine::IsInstalled() const { return !LastOf(program).empty(); }
+std::string Engine::ProgramIn(const std::string& directory) const {
+  std::string literal;
+  for (const char c : directory) literal += c == '/' ? std::string{c} : std::string{'\\', c};
+  return LastOf(literal + program.substr(program.rfind('/')));
+}
+
+bool Engine::IsInstalled(const std::vector<std::string>& program_dirs) const {
+  if (std::ranges::any_of(program_dirs,
+                          [this](const std::string& one) { return !ProgramIn(one).empty(); }))
+    return true;
+  return !LastOf(program).empty();
+}
+
+void PreferPrograms(const std::string& directory, std::vector<std::string>& program_dirs) {
+  constexpr size_t kMaxProgramDirs = 4;
+  if (directory == kDefaultPrograms) return program_dirs.clear();
+  std::erase(program_dirs, directory);
+  program_dirs.insert(program_dirs.begin(), directory);
+  if (program_dirs.size() > kMaxProgramDirs) program_dirs.pop_back();
+}
 
 std::vector<std::string> Engine::OptionsOfClone(const std::vector<std::string>& of_parent) const {
   std::vector<std::string> options;

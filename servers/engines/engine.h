@@ -75,13 +75,21 @@ struct Engine {
   std::string (*hash_password)(const std::string& password) = nullptr;
   std::string (*log_in)(const std::string& token) = nullptr;
 
-  bool IsInstalled() const;
+  // The server's program; empty if there is none.
+  std::string ProgramIn(const std::string& directory) const;
+  // In one of Serving::program_dirs, or where Debian has it.
+  bool IsInstalled(const std::vector<std::string>& program_dirs = {}) const;
   // The parent's options, without those of `in_a_clone`.
   std::vector<std::string> OptionsOfClone(const std::vector<std::string>& of_parent) const;
 };
 
 // Of the paths that match the pattern, in the order of their letters; empty: none does.
 std::string LastOf(const std::string& pattern);
+
+// For --bin: makes `directory` the first of a few, so that a backtrack still finds the older programs.
+// kDefaultPrograms removes them all.
+inline constexpr char kDefaultPrograms[] = "default";
+void PreferPrograms(const std::string& directory, std::vector<std::string>& program_dirs);
 
 Engine Postgres();
 Engine Mariadb();

@@ -144,7 +144,7 @@ Engine Mariadb() {
                    {"character-set-server", "utf8mb4", "as in Debian's configuration"}},
       .line = MariadbLine,
       .parse = ParseMariadbOptions,
-      .script = kMariadbScript,
+      .script = absl::StrCat(kMysqlFamilyScript, kMariadbScript),
       .hello = "",
       .understand = UnderstandMariadb,
       .connect =

@@ -1,4 +1,4 @@
-// Redis 7, whose append-only file is the database.
+// Redis or Valkey, whose append-only file is the database.
 #include <set>
 #include <utility>
 
@@ -29,9 +29,13 @@ std::string RedisOptionName(const std::string& line) {
   const std::vector<std::string> words =
       absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
   if (words.empty()) return "";
-  std::string name = absl::StrReplaceAll(
-      absl::AsciiStrToLower(words[0].substr(0, words[0].find('='))),
-      {{"slave", "replica"}, {"ziplist", "listpack"}, {"lua-time-limit", "busy-reply-threshold"}});
+  std::string name =
+      absl::StrReplaceAll(absl::AsciiStrToLower(words[0].substr(0, words[0].find('='))),
+                          {{"slave", "replica"},
+                           {"primaryauth", "masterauth"},
+                           {"primaryuser", "masteruser"},
+                           {"ziplist", "listpack"},
+                           {"lua-time-limit", "busy-reply-threshold"}});
   if (kRepeatable.contains(name) && words.size() > 1) absl::StrAppend(&name, " ", words[1]);
   return absl::StrReplaceAll(name, {{"\"", ""}, {"'", ""}});
 }
@@ -122,7 +126,7 @@ Engine Redis() {
       .name = "redis",
       .title = "Redis",
       .user = "redis",
-      .program = "/usr/bin/redis-server",
+      .program = "/usr/bin/{valkey,redis}-server",
       .install = "apt-get install redis-server",
       .settings = {{"bind", "127.0.0.1",
                     "no password is required, so only local clients may connect"},

@@ -13,6 +13,7 @@ extern const char kLibraryScript[];
 // Those of one engine: Engine::script.
 extern const char kPostgresScript[];
 extern const char kPostgresReplicaScript[];
+extern const char kMysqlFamilyScript[];
 extern const char kMariadbScript[];
 extern const char kRedisScript[];
 extern const char kRedisReplicaScript[];

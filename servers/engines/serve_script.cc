@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "process/read_file.h"
@@ -52,6 +53,12 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   };
   assign("engines", engines);
   assign("engine", engine.name);
+  assign("title", engine.title);
+  assign("program_dirs", absl::StrJoin(serving.program_dirs, "\n"));
+  assign("bin_advice",
+         serving.secrets_dir.empty()
+             ? control::Command({engine.name, serving.volume, "--bin", "DIR"})
+             : absl::StrCat("hexad init --bin ", engine.name, "=DIR, and join each host"));
   assign("volume", serving.volume);
   assign("user", serving.user);
   assign("temporary", serving.temporary);

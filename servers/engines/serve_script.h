@@ -12,6 +12,7 @@
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
 //   serve               always: ends with `become`
 //
+// library.sh's find_version also calls default_programs and read_version.
 // With Serving::replica it calls only serve_replica (scripts/*_replica.sh).
 //
 // The recipe also sets two lists: $data_files, name patterns that identify the engine's data, and
@@ -62,6 +63,7 @@ struct Serving {
   bool has_pool = false;  // pool_access.h
   // Its clients come through other hosts' endpoints, so it sees only their addresses.
   bool has_public_endpoint = false;
+  std::vector<std::string> program_dirs = {};  // searched in this order, before Debian's
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

@@ -239,12 +239,21 @@ absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
   return servers;
 }
 
-absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
+absl::Status CheckPathsOnHosts(const ServerRequest& request) {
   if (!request.cache.directory.empty()) {
     return control::Refused({"--cache-dir does not apply to a cluster on hosts",
                              "each host chooses its own directory",
                              "set CACHE_DIR in /etc/default/hexad on the hosts"});
   }
+  if (request.program_dir.empty()) return absl::OkStatus();
+  return control::Refused(
+      {"--bin does not apply to a server on hosts",
+       "hosts take their programs' paths only from their bundles",
+       control::Command({"init", "--bin", request.engine + "=" + request.program_dir}) +
+           ", and join each host"});
+}
+
+absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
   const auto change = RegisterServer(launcher, request);
   if (!change.ok()) return change.status();
   const SavedServer wanted{.volume = request.volume, .spec = change->after};

@@ -15,6 +15,7 @@ namespace hexad::launcher {
 // should run.
 absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher);
 
+absl::Status CheckPathsOnHosts(const ServerRequest& request);
 // If every candidate fails to start it, the previous spec is restored.
 absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request);
 // Returns once `host` serves. The settings stay as they are.

@@ -14,6 +14,7 @@
 #include "launcher/hosts/bundle.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/hosts/server_needs.h"
+#include "launcher/servers/hosts/standby_mount.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
 #include "servers/engines/serve_script.h"
@@ -119,6 +120,7 @@ HostCheck::Result HostCheck::Examine(const Subject& subject) {
   if (std::exchange(needs_generation_, generation) != generation) needs_ = {};
   const Engine* engine = FindEngine(subject.spec.engine);
   if (engine == nullptr || subject.spec.stopped) return result;
+  program_dirs_ = ProgramDirsOnHost(options_, engine->name);
   const Peers peers = HeardPeers();
   const control::Candidate* active = control::ActiveCandidateOf(peers);
   if (subject.server != 0) {
@@ -157,7 +159,10 @@ void HostCheck::ExamineServer(const Engine& engine, const Subject& subject, Resu
 
 std::optional<control::Story> HostCheck::FindObstacle(const Engine& engine, int bundle,
                                                       const Peers& peers) {
-  if (!engine.IsInstalled())
+  if (!program_dirs_.ok())
+    return control::Story{"", control::StoryOf(program_dirs_.status()).what,
+                          "install its bundle again"};
+  if (!engine.IsInstalled(*program_dirs_))
     return control::Story{"", engine.title + " is not installed", engine.install};
   for (const control::Candidate& peer : peers) {
     if (bundle == 0 || !peer.fitness || peer.fitness->bundle <= bundle) continue;
@@ -170,14 +175,16 @@ std::optional<control::Story> HostCheck::FindObstacle(const Engine& engine, int 
   return FindUnmetNeed(engine, InstalledVersion(engine), needs_);
 }
 
-// Empty for PostgreSQL, whose `program` is a pattern for several versions.
+// Empty if several versions may be installed. The program's path is among the needs in any case.
 std::string HostCheck::InstalledVersion(const Engine& engine) {
+  if (engine.name == "postgres" || !program_dirs_.ok() || !program_dirs_->empty()) return "";
+  const std::string program = LastOf(engine.program);
   std::error_code absent;
-  const auto written = std::filesystem::last_write_time(engine.program, absent);
+  const auto written = std::filesystem::last_write_time(program, absent);
   if (absent) return "";
   if (std::exchange(program_written_, written) != written || version_.empty()) {
-    std::vector<std::string> command = {engine.program, "--version"};
-    if (engine.name == "mariadb") command.insert(command.begin() + 1, "--no-defaults");
+    std::vector<std::string> command = {program, "--version"};
+    if (engine.name != "redis") command.insert(command.begin() + 1, "--no-defaults");
     version_ = ParseEngineVersion(RunProgram(command).text);
   }
   return version_;

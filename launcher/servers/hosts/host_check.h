@@ -61,6 +61,7 @@ class HostCheck {
   control::ServerNeeds needs_;
   uint64_t needs_generation_ = 0;
   pid_t server_ = 0;
+  absl::StatusOr<std::vector<std::string>> program_dirs_;
   std::string version_;
   std::optional<std::filesystem::file_time_type> program_written_;
 

@@ -2,13 +2,16 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "control/servers/clone_policy.h"
 #include "launcher/machine/ports.h"
+#include "process/status_macros.h"
 #include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
@@ -80,6 +83,15 @@ process::CacheSettings CacheOnHost(const CandidateOptions& options,
   return options.cache.With({spec.cache.memory, spec.cache.disk}).OrInDirectory(options.state_dir);
 }
 
+absl::StatusOr<std::vector<std::string>> ProgramDirsOnHost(const CandidateOptions& options,
+                                                           const std::string& engine) {
+  const auto policy = control::LoadClonePolicy(options.topology);
+  if (absl::IsNotFound(policy.status())) return std::vector<std::string>();
+  RETURN_IF_ERROR(policy.status());
+  const auto found = std::ranges::find(policy->programs, engine, &control::EnginePrograms::engine);
+  return found == policy->programs.end() ? std::vector<std::string>() : found->directories;
+}
+
 std::string PublicListenHost(const CandidateOptions& options) {
   const bool has_ipv6 = access("/proc/net/if_inet6", F_OK) == 0;
   return AdvertisedLoopback(options).value_or(has_ipv6 ? "[::]" : "0.0.0.0");
@@ -90,8 +102,9 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   const auto found = EngineOf({.volume = options.volume, .spec = spec});
   if (!found.ok()) return found.status();
   const Engine& engine = **found;
-  if (absl::Status installed = CheckInstalled(engine); !installed.ok()) return installed;
   Serving serving;
+  ASSIGN_OR_RETURN(serving.program_dirs, ProgramDirsOnHost(options, engine.name));
+  RETURN_IF_ERROR(CheckInstalled(engine, serving.program_dirs));
   serving.volume = options.volume;
   serving.user = ServerUser(engine);
   serving.temporary = options.state_dir + "/server-tmp";

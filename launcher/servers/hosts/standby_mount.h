@@ -23,4 +23,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
 // Whether the mount has acquired the volume and its lease, now or earlier.
 bool HasTakenOver(const ServerProcess& run);
 
+// From the bundle, never from a register.
+absl::StatusOr<std::vector<std::string>> ProgramDirsOnHost(const CandidateOptions& options,
+                                                           const std::string& engine);
+
 }  // namespace hexad::launcher

@@ -101,6 +101,7 @@ absl::StatusOr<ReplicaPrimary> HostReplica::Primary() const {
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf({options_.volume, spec_}));
   RETURN_IF_ERROR(CheckEndpointSupported(engine->name, {.replicas = 1}));
   ASSIGN_OR_RETURN(const std::string password, ReadServerPassword(options_.secrets_dir));
+  ASSIGN_OR_RETURN(const auto program_dirs, ProgramDirsOnHost(options_, spec_.engine));
   return ReplicaPrimary{engine,
                         {.host = target_.primary,
                          .port = spec_.server_port(),
@@ -109,7 +110,8 @@ absl::StatusOr<ReplicaPrimary> HostReplica::Primary() const {
                                        control::Command({"restart", options_.volume}),
                          .authority = options_.secrets_dir + "/ca.crt"},
                         spec_.options,
-                        CacheOnHost(options_, spec_)};
+                        CacheOnHost(options_, spec_),
+                        program_dirs};
 }
 
 // Other endpoints choose another backend while the port refuses them.

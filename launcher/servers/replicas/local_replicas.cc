@@ -141,7 +141,7 @@ class ReplicaLoop {
     if (!options.ok()) return options.status();
     const process::CacheSettings cache = local_.record().cache.With(server_.spec.cache);
     return ReplicaPrimary{*engine, *std::move(access), *std::move(options),
-                          cache.OrInDirectory(local_.dir().folder())};
+                          cache.OrInDirectory(local_.dir().folder()), server_.spec.program_dirs};
   }
 
   // A backtrack raises the generation first, and keeps its primary from starting until it is done.

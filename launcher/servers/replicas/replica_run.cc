@@ -63,6 +63,7 @@ ReplicaRun::ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPr
   serving_.temporary = directory_ + "/temporary";
   serving_.recipe_dir = directory_ + "/recipe";
   serving_.port = *port;
+  serving_.program_dirs = primary_.program_dirs;
   serving_.secrets_dir = place.secrets_dir;
   if (!place.secrets_dir.empty()) serving_.options = primary_.options;  // for hexad.hba
   const bool is_postgres = primary_.engine->name == "postgres";

@@ -46,6 +46,7 @@ struct ReplicaPrimary {
   PrimaryAccess access = {};
   std::vector<std::string> options = {};  // its saved ones, secrets included
   process::CacheSettings cache = {};
+  std::vector<std::string> program_dirs = {};
 };
 
 ReplicaTime ReplicaClock();

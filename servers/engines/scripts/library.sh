@@ -88,3 +88,21 @@ become() {
   if [ -z "$user" ]; then exec "$@"; fi
   exec setpriv --reuid="$user" --regid="$group" --init-groups --pdeathsig keep "$@"
 }
+
+# find_version [VERSION]: sets $programs and $version to the first installation, or the first of VERSION.
+# The directories of --bin come from a register, so root runs nothing in them.
+find_version() {
+  while IFS= read -r programs; do
+    version=''
+    [ -z "$programs" ] || read_version </dev/null 2>"$recipe_dir/errors"
+    if [ -n "$version" ] && [ "${1:-$version}" = "$version" ]; then return; fi
+    [ -n "${1-}" ] ||
+      refuse "user ${user:-$(id -u)} cannot run $title from $programs: $(tail -n 1 "$recipe_dir/errors")" \
+             "install it where that user can read it, then: $bin_advice"
+  done <<LIST
+${program_dirs:+$program_dirs$newline}$(default_programs)
+LIST
+  return 1
+}
+is_newer() { [ "$1" != "$2" ] && printf '%s\n' "$2" "$1" | sort -CV; }
+record_version() { store version "$version"; }

@@ -2,25 +2,17 @@
 
 data_files='ibdata1 aria_log_control *.ibd *.frm'
 
-find_programs() {
-  version=$(/usr/sbin/mariadbd --no-defaults --version | sed 's/.* Ver \([0-9]*\.[0-9]*\).*/\1/')
-  for file in version data/mariadb_upgrade_info data/mysql_upgrade_info; do
-    [ -s "$file" ] || continue
-    found=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
-    [ "$found" = "$version" ] ||
-      refuse "volume $volume holds data of MariaDB $found, and $version is installed" \
-             "install MariaDB $found from the Debian release that has it, and apt-mark hold it (docs/guides/upgrades.md); to change versions, dump there and load into a new volume"
-    [ "$file" = version ] || break
-  done
-  export TMPDIR="$temporary"
+daemon=mariadbd client=mariadb version_files='data/mariadb_upgrade_info data/mysql_upgrade_info version'
+
+read_version() {
+  version=$(as_user "$programs/mariadbd" --no-defaults --version | sed -n 's/.* Ver \([0-9]*\.[0-9]*\).*/\1/p')
 }
 
-setting() { printf '%s\n' "$settings" | sed -n "s/(No default value)\$//; s/^$1  *//p"; }
-
-# Later lines win. The server itself reports the result, because a setting has many spellings.
+# Later lines win.
 configure() {
   store hexad.cnf "$(
     printf '%s\n' '# Generated at each start. Use data/my.cnf.' '[mariadbd]' "$defaults"
+    [ "$programs" = /usr/sbin ] || printf 'basedir="%s"\n' "${programs%/*}"
     if option_lines collation-server | grep -qi '="latin1_'; then echo character-set-server=latin1; fi
     [ ! -e data/my.cnf ] || printf '%s\n' '!include ./data/my.cnf' '[mariadbd]'
     printf '%s\n' "$defaults" | grep -E '^(bind-address|socket)='
@@ -28,40 +20,10 @@ configure() {
     if $is_clone; then printf '%s\n' "$clone_settings" | sed '/^log-error=/d; s/^/loose-/'; fi
     option_lines
   )"
-  # MariaDB would skip such a file without an error.
-  [ ! -e data/my.cnf ] || { as_user test -r data/my.cnf && [ -z "$(find -L data/my.cnf -perm -o=w)" ]; } ||
-    refuse "mariadb/data/my.cnf is unreadable or world-writable" \
-           "$(suggest run "$volume") -- chmod 644 mariadb/data/my.cnf"
-  as_user mkdir -p "$temporary/probe"
-  # The exit code is ignored: options of the plugins in mysql.plugin are unknown without the data.
-  settings=$(as_user /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$temporary/probe" \
-                     --help --verbose 2>"$recipe_dir/errors" | sed -n '/^Variables (/,$p')
-  [ -n "$(setting innodb-page-size)" ] ||
-    refuse "its configuration is invalid: $(sed -n 's/.*\[ERROR\] //p; /^error: /p' "$recipe_dir/errors" | head -n 1)" \
-           "correct the option, or mariadb/data/my.cnf: $(suggest run "$volume") -- sh"
+  read_settings
   [ "$(setting wsrep-on)" != TRUE ] ||
     refuse "Galera is not supported: a clone or a backtracked server would rejoin with diverged data" \
            "$(suggest mariadb "$volume") -- --wsrep-on=OFF"
-  [ "$(setting skip-networking)" != TRUE ] ||
-    refuse "skip-networking is set, but the server must accept TCP connections" \
-           "$(suggest mariadb "$volume") -- --skip-networking=OFF"
-  check_path_settings
-}
-
-in_data() { case $1 in /*) printf '%s' "$1" ;; '~'*) printf '/%s' "$1" ;; *) printf 'data/%s' "$1" ;; esac; }
-
-check_path_settings() {
-  names='log-bin(-index)?|relay-log(-index|-info-file)?|master-info-file|log-tc|log-ddl-recovery'
-  names="$names|innodb-(data-home-dir|data-file-path|log-group-home-dir|undo-directory|buffer-pool-filename)"
-  names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory|innodb-temp-data-file-path"
-  printf '%s\n' "$settings" | grep -E "^($names) .*(/|\.\.)" | while read -r name paths; do
-    [ "$paths" != "$temporary/probe/" ] || continue
-    printf '%s\n' "$paths" | tr ';' '\n' | while IFS= read -r path; do
-      inside_volume "$(in_data "$path")" ||
-        refuse "$name is $path, which is outside volume $volume" \
-               "copy any such files to mariadb/data, then: $(suggest mariadb "$volume") -- --$name=RELATIVE_PATH"
-    done
-  done
 }
 
 # InnoDB links to a table's DATA DIRECTORY with an .isl file.
@@ -70,17 +32,6 @@ check_table_links() {
   [ -z "$link" ] ||
     refuse "mariadb/$link links to $(as_user cat "$link"), which is outside volume $volume" \
            "$(suggest run "$volume") -- sh -c 'cp \"\$(cat \"\$0.isl\")\" \"\$0.ibd\" && chown --reference=\"\$0.isl\" \"\$0.ibd\" && rm \"\$0.isl\"' $(quoted "mariadb/${link%.isl}")"
-}
-
-# A copied index may list the source's binary or relay logs, which PURGE would delete.
-check_log_indexes() {
-  find data/ -maxdepth 2 -type f -name '*.index' | while IFS= read -r index; do
-    as_user grep -E '^(/|\.\./)' "$index" | while IFS= read -r path; do
-      inside_volume "$(in_data "$path")" ||
-        refuse "mariadb/$index lists $path, which is outside volume $volume" \
-               "copy those logs to mariadb/data, then: $(suggest run "$volume") -- sed -i 's,.*/,./,' $(quoted "mariadb/$index")"
-    done
-  done
 }
 
 # mariadb-install-db splits paths at spaces, so it gets a relative one.
@@ -92,7 +43,8 @@ make_data() {
               lower-case-table-names; do
     set -- "$@" "--$name=$(setting "$name")"
   done
-  as_user /usr/bin/mariadb-install-db --no-defaults "$@" --auth-root-authentication-method=normal \
+  [ "$programs" = /usr/sbin ] || set -- "$@" --basedir="${programs%/*}"
+  as_user "$(tool mariadb-install-db)" --no-defaults "$@" --auth-root-authentication-method=normal \
           --skip-test-db --force
 }
 
@@ -157,7 +109,7 @@ run_server() {
     esac
   [ -n "$(option_lines innodb-temp-data-file-path)" ] ||
     set -- "$@" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend
-  "$runner" /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
+  "$runner" "$programs/mariadbd" --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
     --pid-file="$temporary/pid" --init-file="$temporary/init.sql" --skip-symbolic-links "$@"
 }
 
@@ -243,12 +195,7 @@ SQL
 
 # The command line overrides the configuration.
 serve_with_tls() {
-  [ "$(setting skip-grant-tables)" != TRUE ] ||
-    refuse "skip-grant-tables is set, but this server requires a password" \
-           "$(suggest mariadb "$volume") -- --skip-grant-tables=OFF"
-  [ -z "$(setting init-file)" ] ||
-    refuse "an init-file could change the passwords that this server requires" \
-           "$(suggest mariadb "$volume") -- --init-file="
+  check_passwords_apply
   report_pinned 'bind-address|socket|ssl|ssl-(cert|key|cipher)|tls-version|require-secure-transport|proxy-protocol-networks'
   secure_accounts_sql | (umask 077 && as_user tee "$temporary/init.sql" >/dev/null)
   # Otherwise port checks would lock out the machine that runs doctor, and one client's failed
@@ -261,9 +208,7 @@ serve_with_tls() {
 }
 
 serve() {
-  for name in sync-binlog innodb-flush-log-at-trx-commit; do
-    [ "$(setting "$name")" = 1 ] || warn_not_durable "$name=$(setting "$name")"
-  done
+  report_durability
   [ "$(setting debug-no-sync)" != TRUE ] || warn_not_durable debug-no-sync
   [ -z "$(option_lines pid-file)" ] || notice "pid-file is ignored: a clone would overwrite it"
   [ "$(setting symbolic-links)" = FALSE ] ||
@@ -272,11 +217,7 @@ serve() {
     serve_with_tls
     return
   fi
-  address=$(setting bind-address)
-  warn_bypassed bind-address "${address:-*}"
-  if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
-    warn_exposed bind-address "${address:-*}"
-  fi
+  report_exposure
   [ "$(setting skip-name-resolve)" = FALSE ] ||
     notice "with skip-name-resolve, root logs in as root@127.0.0.1: a new password of root@localhost applies after a restart"
   own_sql=$(setting init-file)

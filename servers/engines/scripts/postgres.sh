@@ -2,16 +2,22 @@
 
 data_files=PG_VERSION temporary_links=data/base/pgsql_tmp socket_name=.s.PGSQL.$port
 
+default_programs() { printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sed 's,/postgres$,,' | sort -rV; }
+
+read_version() {
+  case $programs in
+    /usr/lib/postgresql/*/bin) [ ! -x "$programs/postgres" ] || { version=${programs%/bin} && version=${version##*/}; } ;;
+    *) version=$(as_user "$programs/postgres" --version | sed -n 's/^postgres (PostgreSQL) \([0-9]*\).*/\1/p') ;;
+  esac
+}
+
 find_programs() {
-  if [ -f data/PG_VERSION ]; then
-    version=$(head -c 8 data/PG_VERSION | tr -cd 0-9.)
-    [ -x "/usr/lib/postgresql/$version/bin/postgres" ] ||
-      refuse "volume $volume holds data of PostgreSQL $version, which is not installed" \
-             "apt-get install postgresql-$version; if this Debian lacks it, add the apt source of the release that has it (docs/guides/upgrades.md)"
-  else
-    version=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d/ -f5 | sort -V | tail -n 1)
-  fi
-  programs=/usr/lib/postgresql/$version/bin
+  data_version=''
+  [ ! -f data/PG_VERSION ] || data_version=$(head -c 8 data/PG_VERSION | tr -cd 0-9.)
+  find_version "$data_version" ||
+    refuse "volume $volume holds data of PostgreSQL $data_version, which is not installed" \
+           "apt-get install postgresql-$data_version (docs/guides/engines.md), or: $bin_advice"
+  data_version=$version
 }
 
 setting() { as_user "$programs/postgres" -C "$1" -D "$PWD/data" -c config_file="$PWD/hexad.conf"; }
@@ -114,9 +120,13 @@ leave_parent() {
   drop_slots "which belong to the parent"
   comment_out "$(printf '%s\n' "$clone_names" | paste -sd '|')" postgresql.auto.conf
   comment_out external_pid_file
-  known=$("$programs/postgres" --describe-config | cut -f 1 | sed '/^external_pid_file$/d; s/.*/^& =/')
-  store clone.conf "$(printf '%s\n' "$clone_settings" | grep "$known")"
+  store_clone_settings "$clone_settings"
   store inherited-subscriptions ''
+}
+
+store_clone_settings() {
+  known=$(as_user "$programs/postgres" --describe-config | cut -f 1 | sed '/^external_pid_file$/d; s/.*/^& =/')
+  store clone.conf "$(printf '%s\n' "$1" | grep "$known")"
 }
 
 # A new value replaces that of ALTER SYSTEM, but only after PostgreSQL has accepted it.
@@ -329,9 +339,12 @@ report_exposure() {
 }
 
 # Without checksums PostgreSQL writes pages from shared memory, which the kernel may send in parts.
+# Versions after 18 may always do so.
 serve() {
   set -- -c port="$port"
-  [ "$(control 'Data page checksum version')" != 0 ] || set -- "$@" -c full_page_writes=on
+  if [ "$(control 'Data page checksum version')" = 0 ] || [ "${version%%.*}" -gt 18 ]; then
+    set -- "$@" -c full_page_writes=on
+  fi
   if $resumed; then set -- "$@" -c data_directory="$PWD/data"; fi
   for name in fsync synchronous_commit; do
     $resumed || [ "$(setting "$name")" != off ] || warn_not_durable "$name=off"

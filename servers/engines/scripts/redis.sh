@@ -13,6 +13,7 @@ name_lines() {
     NF && !/^#/ {
       name = tolower($1)
       sub(/slave/, "replica", name)
+      sub(/^primary/, "master", name)
       sub(/ziplist/, "listpack", name)
       sub(/^lua-time-limit$/, "busy-reply-threshold", name)
       if (name ~ /^(user|rename-command|loadmodule|client-output-buffer-limit)$/) name = name " " $2
@@ -50,7 +51,7 @@ set_lines() {
 # quotes the line, which may contain a password.
 validate() {
   report=$(cd "$temporary" && printf '%s\nport -1\n' "$1" | cut -f 2- |
-           as_user /usr/bin/redis-server - 2>&1) || [ $? = 1 ]
+           as_user "$tools-server" - 2>&1) || [ $? = 1 ]
   number=$(printf '%s\n' "$report" | sed -n 's/^Reading the configuration file, at line //p')
   invalid=$(printf '%s\n' "$1" | awk -F '\t' -v number="$number" 'NR == number { print $1 }')
   [ -z "$invalid" ] ||
@@ -87,13 +88,55 @@ expand_includes() {
   } | awk -F '\t' '!NF { included = 1; next } !included { given[$1] } !included || !($1 in given)')
 }
 
-# A newer server reads what an older one wrote, not the other way round. Options are checked before
-# any of them overwrites a stored setting.
+default_programs() { echo /usr/bin; }
+
+# Sets $tools to the common beginning of the programs' paths. Valkey also installs itself as redis-server.
+read_version() {
+  tools=$programs/redis
+  [ -e "$tools-server" ] || tools=$programs/valkey
+  banner=$(as_user "$tools-server" --version) || return 0
+  case $banner in Redis*) product=Redis ;; *) product=Valkey ;; esac
+  version=${banner#* v=}
+  version=${version%%.*}
+}
+
+list_data() { find data/ \( -name '*.aof' -o -name '*.rdb' \) -size +0 -printf '%i %s\n' | sort | cksum; }
+
+# A start can still fail, so another version only counts once it has written something.
+record_version() {
+  [ "$data_product $data_version" = "$product $version" ] || store next-version "$product $version $(list_data)"
+}
+
+read_data_version() {
+  if [ -f next-version ]; then
+    read -r data_product data_version listing <next-version
+    if [ "$listing" != "$(list_data)" ]; then
+      store product "$data_product"
+      store version "$data_version"
+    fi
+    rm next-version
+  fi
+  data_product='' data_version=0 # older releases stored no product
+  [ ! -f product ] || read -r data_product <product
+  [ ! -f version ] || read -r data_version <version
+}
+
+# A newer server reads what an older one wrote, not the other way round. Valkey forked from Redis 7.
+can_read_data() {
+  case ${data_product:-$product}:$product in
+    Redis:Valkey) [ "$data_version" -le 7 ] ;;
+    Valkey:Redis) false ;;
+    *) [ "$data_version" -le "$version" ] ;;
+  esac
+}
+
+# Options are checked before any of them overwrites a stored setting.
 find_programs() {
-  version=$(/usr/bin/redis-server --version | sed 's/.* v=\([0-9]*\).*/\1/')
-  [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
-    refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
-           "install Redis $(cat version) or later; Debian 13 has Redis 8 (docs/guides/upgrades.md)"
+  find_version ''
+  read_data_version
+  can_read_data ||
+    refuse "volume $volume holds data of ${data_product:=Redis} $data_version, and $programs has $product $version" \
+           "install $data_product $data_version or later (docs/guides/engines.md), or: $bin_advice"
   last_appendonly='' included='' explicit=$options
   if [ -f data/redis.conf ]; then
     last_appendonly=yes
@@ -141,14 +184,14 @@ change_option() {
 is_unused_log() {
   [ -e "$log.1.incr.aof" ] && [ ! -s "$log.1.incr.aof" ] && [ "$(wc -l <"$log.manifest")" = 2 ] &&
     [ -n "$(find "$log_dir" -name '*.1.base.rdb' -size -128c)" ] &&
-    as_user /usr/bin/redis-check-rdb "$log.1.base.rdb" | grep -q ' 0 keys read'
+    as_user "$tools-check-rdb" "$log.1.base.rdb" | grep -q ' 0 keys read'
 }
 
 # An RDB file is a valid single-file AOF, which Redis converts when it starts.
 load_snapshot() {
   [ -z "$user" ] || chown -h "$user:$group" "$snapshot"
-  as_user /usr/bin/redis-check-rdb "$snapshot" >/dev/null ||
-    refuse "redis/$snapshot is damaged, or from a Redis newer than $version" \
+  as_user "$tools-check-rdb" "$snapshot" >/dev/null ||
+    refuse "redis/$snapshot is damaged, or from a server newer than $product $version" \
            "$(suggest run "$volume") -- redis-check-rdb $(quoted "redis/$snapshot")"
   [ ! -e "$log_dir" ] || as_user mv -T --backup=numbered "$log_dir" data/replaced-aof
   if ! $uses_log; then return; fi
@@ -302,7 +345,7 @@ unixsocket $access/run/socket
 user default on $password_hash ~* &* +@all
 user $supervisor on $token_hash +@admin +@connection"
   cd data
-  become /usr/bin/redis-server ./redis.conf --include "$access/redis.conf" "$@"
+  become "$tools-server" ./redis.conf --include "$access/redis.conf" "$@"
 }
 
 serve() {
@@ -318,5 +361,5 @@ serve() {
   warn_exposed bind "$address"
   warn_bypassed bind "$address"
   cd data
-  become /usr/bin/redis-server ./redis.conf --port "$port" "$@"
+  become "$tools-server" ./redis.conf --port "$port" "$@"
 }

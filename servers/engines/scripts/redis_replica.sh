@@ -4,6 +4,7 @@
 serve_replica() {
   [ -z "$user" ] || group=$(id -g "$user")
   [ -z "$user" ] || chown "$user:$group" "$temporary"
+  find_version ''
   listening="port $port"
   if [ -n "$access" ]; then
     open_access
@@ -14,7 +15,7 @@ tls-ca-cert-file $access/ca.crt
 unixsocket $access/run/socket"
   fi
   cd "$temporary"
-  become /usr/bin/redis-server - <<EOF
+  become "$tools-server" - <<EOF
 $replica_settings
 $listening
 bind 127.0.0.1

@@ -75,7 +75,6 @@ create_data() {
   mkdir -m 700 new
   [ -z "$user" ] || chown "$user:$group" new
   make_data new >&2
-  store version "$version"
   store lineage "$timeline 0 $(stat -c %i new)"
   mv -T new data
 }
@@ -179,7 +178,7 @@ if $cloned; then leave_parent; fi
 apply_options
 prepare
 [ "$backtracks" = 0 ] || leave_history
-store version "$version"
+record_version
 [ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
 store lineage "$timeline $last_backtrack $inode"
 store volume "$volume"

@@ -1,0 +1,38 @@
+#include "launcher/servers/server_request.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
+                                                const ServerRequest& request) {
+  const bool never_started =
+      old.port == 0 && old.options.empty();  // then the recipe checks the data
+  if (old.engine != request.engine && !never_started) {
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {absl::StrCat("volume ", request.volume, " holds data of ", old.engine),
+                            "", control::Command({old.engine, request.volume})});
+  }
+  control::ServerSpec spec = old;
+  spec.engine = request.engine;
+  spec.stopped = false;
+  spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
+  spec.cache = old.cache.With(request.cache);
+  if (absl::Status valid = ApplyEndpointChange(request.endpoint, spec); !valid.ok()) return valid;
+  return spec;
+}
+
+absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
+                                   const absl::Status& cause) {
+  const control::Story story = control::StoryOf(cause);
+  return control::Failed(
+      cause.code(),
+      {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,
+                    " does not start on it"),
+       absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
+       undo == 0 ? story.next
+                 : "undo the backtrack: " +
+                       control::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,64 @@
+// The arguments and results of the commands for database servers, at any site (site_commands.h).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/endpoint/settings.h"
+#include "process/cache_settings.h"
+#include "proto/compute.pb.h"
+#include "servers/engines/server_options.h"
+
+namespace hexad::launcher {
+
+inline constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
+// Older releases would ignore a volume's policy, and the newer fields of a spec.
+inline constexpr uint32_t kBranchesLevel = 3;
+
+struct ServerRequest {
+  std::string engine;
+  std::string volume;            // created if it does not exist
+  std::optional<int> port = {};  // default: the saved one, or a free one
+  OptionChange options = {};
+  bool restart = false;                  // even if nothing changes
+  std::optional<bool> use_reserve = {};  // default: the saved setting
+  EndpointChange endpoint = {};
+  process::CacheSettings cache = {};  // changes the saved ones
+  std::string program_dir = {};       // for PreferPrograms
+};
+
+// Applies all of the request but its ports and options. Refuses a volume of another engine.
+absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
+                                                const ServerRequest& request);
+
+struct RunningServer {
+  std::string volume;
+  control::ServerSpec spec = {};
+  std::string address = {};  // on hosts, of the active one
+  std::string connect = {};  // a command to paste
+  bool is_imported = false;  // it has its own accounts
+  // Only on hosts.
+  std::string summary = {};  // "PostgreSQL serves on h1; h2 and h3 stand by"
+  std::string password_file = {};
+  std::string connect_readers = {};
+};
+
+struct BacktrackResult {
+  v1::BacktrackAnswer volume = {};
+  std::optional<SavedServer> server = {};  // if one was restarted
+  std::string address = {};                // where it serves now
+  std::optional<uint32_t> waited = {};     // clients; nothing without an endpoint
+  uint32_t aborted = 0;                    // a pool's transactions that did not end in time
+  uint64_t stop_us = 0;
+  uint64_t start_us = 0;
+  int replicas = 0;  // that were restarted, and serve again
+};
+
+// `undo` is the LSN to return to, or 0.
+absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
+                                   const absl::Status& cause);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,96 @@
+# What the recipes of MariaDB and MySQL share. Each sets $daemon, $client and $version_files.
+
+default_programs() { echo /usr/sbin; }
+
+# Prints the path of another program of this installation.
+tool() {
+  for path in "$programs/$1" "${programs%/*}/scripts/$1" "${programs%/*}/bin/$1"; do
+    [ ! -x "$path" ] || break
+  done
+  printf '%s' "$path"
+}
+
+find_programs() {
+  data_version=''
+  for file in $version_files; do
+    [ -n "$data_version" ] || [ ! -s "$file" ] || data_version=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
+  done
+  if ! find_version "$data_version"; then
+    find_version
+    advice="install $title $data_version (docs/guides/engines.md), then: $bin_advice"
+    refuse "volume $volume holds data of $title $data_version, and $version is installed" "$advice"
+  fi
+  data_version=${data_version:-$version}
+  export TMPDIR="$temporary"
+}
+
+setting() { printf '%s\n' "$settings" | sed -n "s/(No default value)\$//; s/^$1  *//p"; }
+
+# Of hexad.cnf. The server itself reports them, because a setting has many spellings.
+read_settings() {
+  # The server would skip such a file without an error.
+  [ ! -e data/my.cnf ] || { as_user test -r data/my.cnf && [ -z "$(find -L data/my.cnf -perm -o=w)" ]; } ||
+    refuse "$engine/data/my.cnf is unreadable or world-writable" \
+           "$(suggest run "$volume") -- chmod 644 $engine/data/my.cnf"
+  as_user mkdir -p "$temporary/probe"
+  # The exit code is ignored: options of the plugins in mysql.plugin are unknown without the data.
+  settings=$(as_user "$programs/$daemon" --defaults-file=./hexad.cnf --datadir="$temporary/probe" \
+                     --help --verbose 2>"$recipe_dir/errors" | sed -n '/^Variables (/,$p')
+  [ -n "$(setting innodb-page-size)" ] ||
+    refuse "its configuration is invalid: $(sed -n 's/.*\[ERROR\] //p; /^error: /p' "$recipe_dir/errors" | head -n 1)" \
+           "correct the option, or $engine/data/my.cnf: $(suggest run "$volume") -- sh"
+  [ "$(setting skip-networking)" != TRUE ] ||
+    refuse "skip-networking is set, but the server must accept TCP connections" \
+           "$(suggest "$engine" "$volume") -- --skip-networking=OFF"
+  check_path_settings
+}
+
+in_data() { case $1 in /*) printf '%s' "$1" ;; '~'*) printf '/%s' "$1" ;; *) printf 'data/%s' "$1" ;; esac; }
+
+check_path_settings() {
+  names='log-bin(-index)?|relay-log(-index|-info-file)?|master-info-file|log-tc|log-ddl-recovery'
+  names="$names|innodb-(data-home-dir|data-file-path|log-group-home-dir|undo-directory|buffer-pool-filename)"
+  names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory|innodb-temp-data-file-path"
+  printf '%s\n' "$settings" | grep -E "^($names) .*(/|\.\.)" | while read -r name paths; do
+    [ "$paths" != "$temporary/probe/" ] || continue
+    printf '%s\n' "$paths" | tr ';' '\n' | while IFS= read -r path; do
+      inside_volume "$(in_data "$path")" ||
+        refuse "$name is $path, which is outside volume $volume" \
+               "copy any such files to $engine/data, then: $(suggest "$engine" "$volume") -- --$name=RELATIVE_PATH"
+    done
+  done
+}
+
+# A copied index may list the source's binary or relay logs, which PURGE would delete.
+check_log_indexes() {
+  find data/ -maxdepth 2 -type f -name '*.index' | while IFS= read -r index; do
+    as_user grep -E '^(/|\.\./)' "$index" | while IFS= read -r path; do
+      inside_volume "$(in_data "$path")" ||
+        refuse "$engine/$index lists $path, which is outside volume $volume" \
+               "copy those logs to $engine/data, then: $(suggest run "$volume") -- sed -i 's,.*/,./,' $(quoted "$engine/$index")"
+    done
+  done
+}
+
+check_passwords_apply() {
+  [ "$(setting skip-grant-tables)" != TRUE ] ||
+    refuse "skip-grant-tables is set, but this server requires a password" \
+           "$(suggest "$engine" "$volume") -- --skip-grant-tables=OFF"
+  [ -z "$(setting init-file)" ] ||
+    refuse "an init-file could change the passwords that this server requires" \
+           "$(suggest "$engine" "$volume") -- --init-file="
+}
+
+report_durability() {
+  for name in sync-binlog innodb-flush-log-at-trx-commit; do
+    [ "$(setting "$name")" = 1 ] || warn_not_durable "$name=$(setting "$name")"
+  done
+}
+
+report_exposure() {
+  address=$(setting bind-address)
+  warn_bypassed bind-address "${address:-*}"
+  if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
+    warn_exposed bind-address "${address:-*}"
+  fi
+}
