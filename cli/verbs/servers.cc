@@ -23,6 +23,7 @@
 #include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/local_site.h"
+#include "launcher/servers/major_upgrade.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/site_commands.h"
@@ -41,6 +42,7 @@ struct ServerOptions {
   bool stop = false;
   std::string switch_to;
   std::string program_dir;
+  std::string upgrade;
   bool use_reserve = false;
   process::CacheSettings cache;
   EndpointFlags endpoint;
@@ -71,6 +73,24 @@ absl::Status RunSwitch(const Session& session, const std::string& engine,
   ASSIGN_OR_RETURN(const auto server,
                    launcher::SwitchServerTo(launcher, engine, volume, options.switch_to));
   PrintRunningServer(session, server);
+  return absl::OkStatus();
+}
+
+absl::Status RunMajorUpgrade(const Session& session, launcher::Launcher& launcher,
+                             const launcher::ServerRequest& request, const std::string& version) {
+  ASSIGN_OR_RETURN(const auto upgraded, launcher::UpgradeServer(launcher, request, version));
+  PrintRunningServer(session, upgraded.server);
+  if (session.json) {
+    session.Add("version", version);
+    session.Add("undo_lsn", upgraded.undo_lsn);
+  }
+  session.Say(absl::StrCat("volume ", request.volume, " is at version ", version,
+                           request.engine == "postgres"
+                               ? ". Update its statistics with vacuumdb --all --analyze-in-stages"
+                               : ""));
+  session.Say(
+      "Undo, within its retention:  " +
+      control::Command({"backtrack", request.volume, "--to", absl::StrCat(upgraded.undo_lsn)}));
   return absl::OkStatus();
 }
 
@@ -127,6 +147,8 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.endpoint = *change;
   request.program_dir = options.program_dir;
   RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
+  if (!options.upgrade.empty())
+    return RunMajorUpgrade(session, *launcher, request, options.upgrade);
   ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
   PrintRunningServer(session, server);
@@ -157,6 +179,12 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
       ->type_name("HOST")
       ->excludes("--stop", "--port", "--reset", "--use-reserve", "OPTIONS");
   AddProgramsOption(*verb, options->program_dir)->excludes("--stop", "--switch-to");
+  CLI::Option* upgrade =
+      verb->add_option("--upgrade", options->upgrade,
+                       "Convert the data to this major version; a backtrack undoes that")
+          ->type_name("VERSION")
+          ->excludes("--stop", "--switch-to");
+  if (engine.name == "redis") upgrade->group("");
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,
                          "Page caches, saved for later starts; a change restarts the server");

@@ -159,6 +159,8 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   if (server.spec.endpoint.exists()) serving.replicas = server.spec.endpoint.replicas;
   serving.has_pool = server.spec.endpoint.pool;
   serving.program_dirs = server.spec.program_dirs;
+  serving.upgrade_version = server.spec.upgrade.version;
+  serving.upgrade_lsn = server.spec.upgrade.lsn;
   return serving;
 }
 

@@ -16,6 +16,7 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   control::ServerSpec spec = old;
   spec.engine = request.engine;
   spec.stopped = false;
+  spec.upgrade = request.upgrade;
   spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
   spec.cache = old.cache.With(request.cache);
   if (absl::Status valid = ApplyEndpointChange(request.endpoint, spec); !valid.ok()) return valid;

@@ -28,6 +28,7 @@ struct ServerRequest {
   EndpointChange endpoint = {};
   process::CacheSettings cache = {};  // changes the saved ones
   std::string program_dir = {};       // for PreferPrograms
+  control::UpgradeSpec upgrade = {};  // any other request withdraws it
 };
 
 // Applies all of the request but its ports and options. Refuses a volume of another engine.

@@ -243,6 +243,7 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
     const Mount mount = DescribeMount(launcher.dir(), volume);
     if (mount.state != ProcessState::kDown) stop.mounts.push_back(mount);
     if (done.ok()) done = EnsureProcesses(launcher, *synced, awake);
+    synced->spec.upgrade = {};
     if (done.ok()) done = CommitServer(launcher, *synced);
     if (!done.ok()) return done;
     return synced;

@@ -198,7 +198,7 @@ Engine Postgres() {
       .line = PostgresLine,
       .parse = ParsePostgresOptions,
       .stop_signal = SIGINT,  // fast: clients are disconnected, not waited for
-      .script = absl::StrCat(kPostgresScript, kPostgresReplicaScript),
+      .script = absl::StrCat(kPostgresScript, kPostgresMaintenanceScript, kPostgresReplicaScript),
       .hello = HelloPostgres(),
       .understand = UnderstandPostgres,
       .connect =

@@ -9,9 +9,11 @@ extern const char kPoolScript[];
 extern const char kNoPoolScript[];
 
 extern const char kLibraryScript[];
+extern const char kMaintenanceScript[];
 
 // Those of one engine: Engine::script.
 extern const char kPostgresScript[];
+extern const char kPostgresMaintenanceScript[];
 extern const char kPostgresReplicaScript[];
 extern const char kMysqlFamilyScript[];
 extern const char kMariadbScript[];

@@ -59,6 +59,8 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
          serving.secrets_dir.empty()
              ? control::Command({engine.name, serving.volume, "--bin", "DIR"})
              : absl::StrCat("hexad init --bin ", engine.name, "=DIR, and join each host"));
+  assign("upgrade", serving.upgrade_version);
+  assign("upgrade_lsn", absl::StrCat(serving.upgrade_lsn));
   assign("volume", serving.volume);
   assign("user", serving.user);
   assign("temporary", serving.temporary);
@@ -130,7 +132,7 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
   script << ScriptVariables(engine, serving, options) << *access << *pool << kLibraryScript
-         << engine.script << "\n"
+         << kMaintenanceScript << engine.script << "\n"
          << kStepsScript;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));

@@ -10,6 +10,7 @@
 //   change_option NAME  the option was added, changed, repeated or removed since the last start
 //   prepare             always: writes the configuration, and removes what a crash left
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
+//   upgrade_data        with Serving::upgrade_version (scripts/maintenance.sh)
 //   serve               always: ends with `become`
 //
 // library.sh's find_version also calls default_programs and read_version.
@@ -64,6 +65,8 @@ struct Serving {
   // Its clients come through other hosts' endpoints, so it sees only their addresses.
   bool has_public_endpoint = false;
   std::vector<std::string> program_dirs = {};  // searched in this order, before Debian's
+  std::string upgrade_version = {};            // as in control::UpgradeSpec
+  uint64_t upgrade_lsn = 0;
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

@@ -178,6 +178,7 @@ absl::Status HoldServerOnHosts(const control::Cluster& cluster, SavedServer& ser
   ServerSpec spec = server.spec;
   spec.adjusted_in = spec.generation + 1;
   spec.adjusted_from = 0;
+  spec.upgrade = {};
   const auto held = ServerRegister(cluster, server.volume).Advance(spec);
   if (!held.ok()) return held.status();
   server.spec = *held;
@@ -338,7 +339,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   if (absl::Status unused = CheckNoUserMount(cluster, volume); !unused.ok()) return unused;
   SavedServer server{.volume = volume, .spec = *spec};
   auto began = std::chrono::steady_clock::now();
-  const bool holds = !spec->stopped && spec->endpoint.exists();
+  const bool holds = !spec->stopped && (spec->endpoint.exists() || !spec->upgrade.version.empty());
   const absl::Status held = holds ? HoldServerOnHosts(cluster, server) : absl::OkStatus();
   const uint64_t hold_us = control::MicrosSince(began);
   const auto answer = held.ok() ? control::Backtrack(cluster, volume, target) : held;

@@ -114,6 +114,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.has_public_endpoint = spec.endpoint.exists();
   if (spec.endpoint.exists()) serving.replicas = 0;  // each start replaces them, so no slot is kept
   serving.options = spec.options;
+  serving.upgrade_version = spec.upgrade.version;
+  serving.upgrade_lsn = spec.upgrade.lsn;
   serving.secrets_dir = options.secrets_dir;
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
   MountFiles files = MountFilesOf(options);

@@ -102,6 +102,7 @@ prepare() {
 run_server() {
   runner=$1
   shift
+  mark_upgrade
   [ -n "$(option_lines innodb-doublewrite)" ] ||
     case $(setting innodb-flush-method):$(setting innodb-data-file-buffering) in # the second is new in 11.0
       O_DIRECT*: | O_DIRECT*:FALSE) ;;
@@ -112,6 +113,8 @@ run_server() {
   "$runner" "$programs/mariadbd" --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
     --pid-file="$temporary/pid" --init-file="$temporary/init.sql" --skip-symbolic-links "$@"
 }
+
+upgrade_tables() { as_user "$(tool mariadb-upgrade)" --no-defaults --socket="$private/socket" --force; }
 
 leave_history() {
   detach_replication "which would undo the backtrack"

@@ -15,9 +15,13 @@ find_programs() {
   for file in $version_files; do
     [ -n "$data_version" ] || [ ! -s "$file" ] || data_version=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
   done
-  if ! find_version "$data_version"; then
+  [ ! -e upgrade ] || read -r data_version undo_lsn <upgrade
+  if [ -n "$upgrade" ] && [ "$upgrade" != "${data_version:-$upgrade}" ]; then
+    find_new_version
+  elif ! find_version "$data_version"; then
     find_version
     advice="install $title $data_version (docs/guides/engines.md), then: $bin_advice"
+    if is_newer "$version" "$data_version"; then advice=$(suggest "$engine" "$volume" --upgrade "$version"); fi
     refuse "volume $volume holds data of $title $data_version, and $version is installed" "$advice"
   fi
   data_version=${data_version:-$version}
@@ -93,4 +97,42 @@ report_exposure() {
   if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
     warn_exposed bind-address "${address:-*}"
   fi
+}
+
+record_version() { store version "$data_version"; }
+
+# A newer server converts the files as soon as it opens them, so only a backtrack undoes that.
+mark_upgrade() { [ "$version" = "$data_version" ] || [ -e upgrade ] || store upgrade "$data_version $upgrade_lsn"; }
+
+recover_upgrade() {
+  read -r data_version undo_lsn <upgrade
+  [ "${upgrade:-$data_version}" != "$data_version" ] ||
+    refuse "an upgrade from $title $data_version did not finish" \
+           "repeat it, or undo it: $(suggest backtrack "$volume" --to "$undo_lsn")"
+}
+
+private_client() { as_user "$(tool "$client")" --no-defaults --socket="$private/socket" --user=root --default-character-set=utf8mb4 "$@"; }
+
+# with_private_server COMMAND...: the server checks no passwords, and runs no events or replication.
+with_private_server() {
+  [ -x "$(tool "$client")" ] ||
+    refuse "this step needs the client $(tool "$client")" "install the client's package beside the server"
+  open_private
+  as_user truncate -s 0 "$temporary/init.sql"
+  run_server become --skip-networking --skip-grant-tables --socket="$private/socket" --event-scheduler=DISABLED \
+             --loose-skip-slave-start --loose-skip-replica-start &
+  echo "the server exited; see $(suggest logs "$volume")" >"$recipe_dir/errors"
+  await_private private_client -e 'DO 1' || return 1
+  result=0
+  "$@" >/dev/null 2>"$recipe_dir/errors" || result=1
+  stop_private TERM || result=1
+  exec 8<&-
+  return "$result"
+}
+
+upgrade_data() {
+  with_private_server upgrade_tables || fail_upgrade "failed: $(tail -n 3 "$recipe_dir/errors" | paste -sd ' ')"
+  data_version=$version
+  record_version
+  rm upgrade
 }

@@ -18,6 +18,7 @@ find_programs() {
     refuse "volume $volume holds data of PostgreSQL $data_version, which is not installed" \
            "apt-get install postgresql-$data_version (docs/guides/engines.md), or: $bin_advice"
   data_version=$version
+  if [ -n "$upgrade" ] && [ "$upgrade" != "$version" ]; then (find_new_version); fi
 }
 
 setting() { as_user "$programs/postgres" -C "$1" -D "$PWD/data" -c config_file="$PWD/hexad.conf"; }
@@ -177,6 +178,7 @@ drop_surplus_slots() {
 
 # A volume has one writer, so postmaster.pid is always stale.
 prepare() {
+  [ ! -e upgraded ] || rm -r upgraded
   drop_surplus_slots
   as_user rm -rf data/postmaster.pid data/base/pgsql_tmp
   as_user ln -sr "$temporary" data/base/pgsql_tmp

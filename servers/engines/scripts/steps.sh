@@ -162,6 +162,7 @@ if [ -f "$recipe_dir/resume" ]; then
 fi
 enter_volume
 [ -z "$access" ] || open_access
+[ ! -e upgrade ] || recover_upgrade
 find_programs
 if [ ! -e data ] || { ! $resumed && [ -n "$(find data -maxdepth 0 -type d -empty)" ]; }; then
   create_data
@@ -182,4 +183,5 @@ record_version
 [ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
 store lineage "$timeline $last_backtrack $inode"
 store volume "$volume"
+run_upgrade
 serve

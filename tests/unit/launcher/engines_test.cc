@@ -33,7 +33,7 @@ using testing::Not;
 // Prints the name of each step.
 constexpr char kScript[] = R"sh(
 data_files='*.rows'
-find_programs() { version=7; }
+find_programs() { version=7 programs=/bin; }
 make_data() { touch "$1/t.rows"; [ ! -e ../fail ]; }
 adopt_data() { printf 'adopt '; }
 leave_parent() { printf 'clone '; }

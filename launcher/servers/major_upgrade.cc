@@ -1,0 +1,89 @@
+#include "launcher/servers/major_upgrade.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "control/upgrade.h"
+#include "launcher/volumes.h"
+#include "process/status_macros.h"
+
+namespace hexad::launcher {
+namespace {
+
+absl::Status CheckMajorVersion(const std::string& engine, const std::string& version) {
+  if (engine == "redis") {
+    return control::WrongUsage({"Redis needs no --upgrade", "a newer server reads the old data",
+                                "install it and restart the server, or use --bin"});
+  }
+  const std::vector<std::string> numbers = absl::StrSplit(version, '.');
+  const auto is_number = [](const std::string& text) {
+    return !text.empty() && text.size() < 4 && std::ranges::all_of(text, absl::ascii_isdigit);
+  };
+  if (numbers.size() == (engine == "postgres" ? 1U : 2U) && std::ranges::all_of(numbers, is_number))
+    return absl::OkStatus();
+  return control::WrongUsage(
+      {"--upgrade needs a major version", "a minor version needs only a restart",
+       engine == "postgres" ? "--upgrade 18" : "--upgrade 11.8, for example"});
+}
+
+// A reader's VDL can lack the last commits of a mount that was killed. A writer recovers them.
+absl::StatusOr<uint64_t> RecoverLastCommit(const Launcher& launcher, const std::string& name) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  compute::OpenOptions options;
+  options.automatic = true;  // it fences no mount of the user
+  absl::StatusOr<std::shared_ptr<compute::Volume>> volume;
+  const absl::Status opened = control::WaitUntil(
+      {"volume " + name, control::Millis(20'000), "", launcher.options().interrupted},
+      [&]() -> absl::StatusOr<bool> { return (volume = engine->Open(name, options)).ok(); });
+  if (opened.ok()) return (*volume)->vdl().value();
+  return control::Failed(opened.code(),
+                         {"the server is stopped, but the upgrade has not begun",
+                          std::string(volume.status().message()), control::Command({"status"})});
+}
+
+// No client has connected since `undo_lsn`, so the backtrack loses nothing. PostgreSQL needs none.
+absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, uint64_t undo_lsn) {
+  const SiteCommands& site = CommandsOf(launcher);
+  launcher.options().say("the upgrade failed; starting the old version");
+  absl::Status started = site.serve(launcher, plain).status();
+  if (!absl::IsFailedPrecondition(started) || plain.engine == "postgres") return started;
+  v1::Target target;
+  target.set_lsn(undo_lsn);
+  RETURN_IF_ERROR(site.backtrack(launcher, plain.volume, target).status());
+  launcher.options().say(absl::StrCat("volume ", plain.volume, " backtracked to LSN ", undo_lsn));
+  return site.serve(launcher, plain).status();
+}
+
+}  // namespace
+
+absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
+                                             const std::string& version) {
+  const SiteCommands& site = CommandsOf(launcher);
+  const ServerRequest plain{.engine = request.engine, .volume = request.volume};
+  RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
+  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--upgrade"));
+  const bool was_running =
+      !FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).stopped;
+  RETURN_IF_ERROR(site.stop(launcher, request.engine, request.volume));
+  ASSIGN_OR_RETURN(const uint64_t undo_lsn, RecoverLastCommit(launcher, request.volume));
+  launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", undo_lsn));
+  request.upgrade = {version, undo_lsn};
+  const absl::Status upgraded = site.serve(launcher, request).status();
+  if (upgraded.ok()) {
+    // Standbys still have the request, and would repeat the upgrade after a backtrack.
+    ASSIGN_OR_RETURN(const RunningServer server, site.serve(launcher, plain));
+    return UpgradedServer{server, undo_lsn};
+  }
+  // Unless the failure has stopped it, the upgrade continues, or the new version has clients.
+  const auto spec = FindServerSpec(launcher, request.volume);
+  if (was_running && spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
+    const absl::Status restarted = RestartOldVersion(launcher, plain, undo_lsn);
+    if (!restarted.ok()) launcher.options().say(std::string(restarted.message()));
+  }
+  return upgraded;
+}
+
+}  // namespace hexad::launcher

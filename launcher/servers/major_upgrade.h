@@ -1,0 +1,21 @@
+// `hexad postgres VOLUME --upgrade VERSION`, at any site. The recipe converts the data
+// (servers/engines/scripts/maintenance.sh); this stops the server around that.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "launcher/servers/site_commands.h"
+
+namespace hexad::launcher {
+
+struct UpgradedServer {
+  RunningServer server;
+  uint64_t undo_lsn = 0;  // the old version's last commit
+};
+
+// `request` may also change settings. If the upgrade fails, the old version runs again with its own.
+absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
+                                             const std::string& version);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,58 @@
+# Work on the data before any client connects: a major upgrade, and a branch's SQL scripts.
+#
+# A recipe that supports them defines upgrade_data and recover_upgrade, and run_sql_file. While the
+# entry `upgrade` exists beside data/, an upgrade is unfinished.
+
+# A server that only this script can reach. The path is short enough for a socket, and needs no quoting.
+private=/proc/self/fd/8
+open_private() {
+  as_user mkdir -p "$temporary/private"
+  exec 8<"$temporary/private"
+}
+# await_private COMMAND...: until the command can connect to the last background job.
+await_private() {
+  private_pid=$!
+  until "$@" >/dev/null 2>&1; do
+    kill -0 "$private_pid" 2>/dev/null || return 1
+    sleep 0.1
+  done
+}
+# stop_private SIGNAL
+stop_private() { kill -s "$1" "$private_pid" && wait "$private_pid"; }
+
+# with_progress WHAT COMMAND...: the supervisor takes a start that logs nothing for hung.
+with_progress() {
+  (cd / && while echo "hexad: $1" && sleep 10; do :; done) >&2 &
+  ticker=$!
+  trap 'kill "$ticker"' EXIT
+  shift
+  "$@"
+  trap - EXIT
+  kill "$ticker"
+  wait "$ticker" 2>/dev/null || [ $? = 143 ]
+}
+
+# Sets $programs and $version to those of --upgrade.
+find_new_version() {
+  is_newer "$upgrade" "$data_version" ||
+    refuse "volume $volume holds data of $title $data_version, which is newer than $upgrade" \
+           "to undo an upgrade, backtrack: $(suggest history "$volume")"
+  find_version "$upgrade" ||
+    refuse "$title $upgrade is not installed where user ${user:-$(id -u)} can run it" \
+           "install it (docs/guides/engines.md), or: $bin_advice"
+}
+
+# Other hosts try next, and report the stored reason. Without space, they report an interruption.
+fail_upgrade() {
+  printf '%s\n' "$upgrade_lsn $1" >upgrade-attempt || echo 'hexad: the reason was not stored' >&2
+  refuse "the upgrade to $upgrade $1" "repeat it when the cause is gone; $(suggest "$engine" "$volume") starts $data_version"
+}
+
+# Each request gets one attempt.
+run_upgrade() {
+  if [ -z "$upgrade" ] || [ "$upgrade" = "$data_version" ]; then return; fi
+  if grep -qs "^$upgrade_lsn " upgrade-attempt; then fail_upgrade "$(cut -d ' ' -f 2- upgrade-attempt)"; fi
+  store upgrade-attempt "$upgrade_lsn was interrupted"
+  with_progress "upgrading $title $data_version to $upgrade" upgrade_data
+  rm upgrade-attempt
+}

@@ -1,0 +1,85 @@
+# PostgreSQL's functions for maintenance.sh.
+
+# Sets $superuser, and $private_options for a server that trusts its private socket and has no peers.
+# This also finishes any crash recovery.
+prepare_private() {
+  ! in_recovery || refuse "a server in recovery is read-only" "promote it first"
+  open_private
+  echo 'local all all trust' | as_user tee "$private/hba.conf" >/dev/null
+  rows=$(single_user 'SELECT rolname FROM pg_authid WHERE oid = 10')
+  superuser=$(printf '%s\n' "$rows" | sed -n 's/.*rolname = "\(.*\)".*/\1/p')
+  private_options=$(printf ' -c %s' listen_addresses= "unix_socket_directories=$private" "hba_file=$private/hba.conf" \
+    ssl=off synchronous_standby_names= max_logical_replication_workers=0 logging_collector=off log_destination=stderr \
+    statement_timeout=0 default_transaction_read_only=off log_statement=none log_min_duration_statement=-1)
+}
+
+# pg_upgrade links the old files into upgrade/new, and disables the old directory by a rename. Neither
+# changes them, so all can be undone until a client has connected.
+recover_upgrade() {
+  rm -rf upgrade/new
+  if [ -e upgrade/old ]; then
+    rm -rf data
+    [ ! -e upgrade/lineage ] || mv upgrade/lineage lineage
+    mv -T upgrade/old data
+  fi
+  [ -e data/global/pg_control ] || as_user mv data/global/pg_control.old data/global/pg_control
+  rm -r upgrade
+}
+
+# The reason is at the end of the output. Failed checks list the objects in files.
+abandon_upgrade() {
+  cat "$recipe_dir/errors" >&2
+  reason=$({
+    grep -Ev 'ok$|^-*$|^Failure, exiting|^Performing |^Consult the|^the probable|pg_upgrade_output' "$recipe_dir/errors" | tail -n 7
+    as_user find upgrade/new -path '*/pg_upgrade_output.d/*' \( -name '*.txt' -exec head -qn 4 {} + \
+            -o -name '*.log' -exec grep -hE 'ERROR|FATAL|PANIC' {} + \) | head -n 6
+  } | tr -s ' \n' ' ')
+  recover_upgrade
+  fail_upgrade "failed: $reason"
+}
+
+# make_new_data INITDB_OPTION...: with the configuration and certificates, which pg_upgrade leaves behind.
+make_new_data() {
+  as_user "$programs/initdb" --pgdata="$PWD/upgrade/new" --username="$superuser" --auth=trust --encoding=UTF8 \
+          --locale=C.UTF-8 --no-sync "$@" >/dev/null &&
+    as_user find data/ -mindepth 1 -maxdepth 1 -regextype egrep -regex '.*\.(conf|d|crt|crl|key|pem)' \
+            -exec cp -RPp -t upgrade/new {} + &&
+    as_user "$programs/postgres" -C port -D "$PWD/upgrade/new" -c config_file="$PWD/hexad.conf" >/dev/null
+}
+
+link_data() (
+  exec 7<.
+  here=$PWD
+  cd "$temporary"
+  server_options="$private_options -c config_file=/proc/self/fd/7/hexad.conf -c archive_mode=off -c max_slot_wal_keep_size=-1"
+  as_user "$programs/pg_upgrade" --link --username="$superuser" --socketdir="$private" \
+    --old-bindir="$old_programs" --old-datadir="$here/data" --old-port="$port" --old-options="$server_options" \
+    --new-bindir="$programs" --new-datadir="$here/upgrade/new" --new-port="$port" --new-options="$server_options"
+)
+
+upgrade_data() {
+  if [ -L data ] || [ -n "$(find data/pg_tblspc/ -mindepth 1 -print -quit)" ]; then
+    fail_upgrade "is not possible with tablespaces; move their tables to pg_default, and drop them"
+  fi
+  prepare_private
+  set -- --wal-segsize=$(($(control 'Bytes per WAL segment') >> 20))
+  if [ "$(control 'Data page checksum version')" != 0 ]; then
+    set -- "$@" --data-checksums
+  elif [ "$upgrade" -ge 18 ]; then
+    set -- "$@" --no-data-checksums
+  fi
+  old_programs=$programs
+  find_new_version
+  [ ! -f clone.conf ] || store_clone_settings "$(cat clone.conf)"
+  mkdir upgrade
+  install -d -m 700 ${user:+-o "$user" -g "$group"} upgrade/new
+  { make_new_data "$@" && link_data; } >"$recipe_dir/errors" 2>&1 || abandon_upgrade
+  cp -p lineage upgrade/lineage
+  mv -T data upgrade/old
+  mv -T upgrade/new data
+  store lineage "$timeline $last_backtrack $(stat -c %i data)"
+  mv -T upgrade upgraded
+  record_version
+  prepare
+  exec 8<&-
+}
