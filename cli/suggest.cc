@@ -52,7 +52,7 @@ std::string SubcommandFor(const std::string& parent, const std::string& word) {
       {"", " rm drop delete ", "volume drop"},
       {"", " psql query ", "sql"},
       {"", " pg postgresql ", "postgres"},
-      {"", " mysql ", "mariadb"},
+      {"", " valkey ", "redis"},
       {"", " rewind rollback undo ", "backtrack"},
       {"", " branch fork copy ", "clone"},
       {"", " partition isolate ", "cut"},

@@ -27,7 +27,7 @@ struct Rule {
   bool can_be_forced;
   bool can_run_dry;
 };
-constexpr std::array<Rule, 16> kRules{{
+constexpr std::array<Rule, 17> kRules{{
     {"kill", 1, {}, "", true, true},
     {"pause", 1, {}, "", true, true},
     {"resume", 1, {}, "", true, true},
@@ -43,6 +43,7 @@ constexpr std::array<Rule, 16> kRules{{
     // Only on a clone, which CommandRunner checks, and with the settings that it has saved.
     {"postgres", 1, {}, "--stop", false, false},
     {"mariadb", 1, {}, "--stop", false, false},
+    {"mysql", 1, {}, "--stop", false, false},
     {"redis", 1, {}, "--stop", false, false},
     {"workload", 2, {}, "", false, false},  // the console's own: SqlWorkloads
 }};
@@ -160,7 +161,7 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
 }  // namespace
 
 bool IsEngine(std::string_view verb) {
-  return verb == "postgres" || verb == "mariadb" || verb == "redis";
+  return verb == "postgres" || verb == "mariadb" || verb == "mysql" || verb == "redis";
 }
 
 absl::StatusOr<AllowedCommand> Allow(const std::vector<std::string>& argv, const Ground& ground) {

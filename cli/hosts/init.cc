@@ -177,7 +177,7 @@ void AddInit(CLI::App& app, Session& session) {
           "More names or addresses for the servers' certificate, or none (default: as before)")
       ->type_name("LIST");
   verb->add_option("--serve", request.serve,
-                   "Add a server that any host can run: postgres, mariadb or redis")
+                   "Add a server that any host can run: postgres, mariadb, mysql or redis")
       ->type_name("ENGINE[:VOLUME[:PORT]]")
       ->allow_extra_args(false);
   verb->add_option("--bin", request.programs,

@@ -81,6 +81,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"mirror promote"},
     {"postgres"},
     {"mariadb"},
+    {"mysql"},
     {"redis"},
     {"serve", OnHosts::kOffline},  // its form for hosts ignores the directory
     {"runner", OnHosts::kOffline},

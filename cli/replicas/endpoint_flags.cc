@@ -45,7 +45,7 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
   pool->group("");
   no_pool->group("");
   pool_size->group("");
-  if (engine != "mariadb") return;
+  if (engine == "redis") return;
   replicas->group("");
   max_lag->group("");
 }

@@ -163,7 +163,7 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
   if (FindEngine(server.engine) == nullptr || parts.size() > 3 || !valid_port) {
     return control::WrongUsage(
         {absl::StrCat("--serve ", ShownInput(text), " is invalid"),
-         "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb or redis, and a "
+         "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb, mysql or redis, and a "
          "port from 1024 to 65535",
          "--serve postgres   or   --serve postgres:shop:7433"});
   }

@@ -173,12 +173,6 @@ absl::Status ChangeHosts(const std::vector<HostRecord>& wanted, HostsPlan& plan)
   return status;
 }
 
-// Not the engines' usual ports, which Debian's own services take.
-int DefaultPortOf(const std::string& engine) {
-  if (engine == "postgres") return 7432;
-  return engine == "mariadb" ? 7306 : 7379;
-}
-
 bool IsPortInUse(int port, const Deployment& deployment) {
   constexpr int kFirst = kHostNodePort - 1;
   constexpr int kMountMetricsOffset = kHostMetricsOffset + 100;
@@ -217,7 +211,7 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
         {absl::StrCat("port ", server.port, " is not available for ", server.volume),
          "Hexad or another server uses it", "choose another one"});
   }
-  if (server.port == 0) server.port = DefaultPortOf(server.engine);
+  if (server.port == 0) server.port = FindEngine(server.engine)->host_port;
   while (IsPortInUse(server.port, record.deployment)) ++server.port;
   server.mount_port = kHostMountPort;
   while (std::ranges::count(servers, server.mount_port, &HostedServer::mount_port) != 0) {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
 #include "launcher/server_files.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
@@ -27,9 +28,9 @@ select 'hexad:' || case
       - coalesce(current_setting('reserved_connections', true)::int, 0) then 'full'
   else 'ok' end
 from current_setting('synchronous_standby_names') standbys)sql";
-constexpr std::string_view kMariadbDiagnosis =
+constexpr char kMariadbDiagnosis[] =
     "select concat('hexad:', if(variable_value > @@max_connections, 'full', 'ok')) as result "
-    "from information_schema.global_status where variable_name = 'THREADS_CONNECTED'";
+    "from $0.global_status where variable_name = 'THREADS_CONNECTED'";
 
 ServerCondition ConditionInResult(const std::string& result) {
   if (absl::StrContains(result, "hexad:standby")) return ServerCondition::kNoStandby;
@@ -54,11 +55,11 @@ ServerCondition DiagnosePostgres(const Engine& engine, const ServerProbe& probe)
   return ConditionInResult(response);
 }
 
-ServerCondition DiagnoseMariadb(const ServerProbe& probe) {
+ServerCondition DiagnoseMariadb(const ServerProbe& probe, const char* schema) {
   const std::string response = LogInToMariadb(probe, "root", "");
   if (response.starts_with("\xff\x10\x04")) return ServerCondition::kFull;  // ER_CON_COUNT_ERROR
   if (!response.starts_with('\0')) return ServerCondition::kUnchecked;
-  return ConditionInResult(QueryMariadb(probe, std::string(kMariadbDiagnosis)));
+  return ConditionInResult(QueryMariadb(probe, absl::Substitute(kMariadbDiagnosis, schema)));
 }
 
 ServerCondition DiagnoseRedis(const ServerProbe& probe) {
@@ -79,7 +80,8 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagn
   const bool is_redis = engine.name == "redis";
   ServerCondition condition = ServerCondition::kUnchecked;
   if (engine.name == "postgres") condition = DiagnosePostgres(engine, probe);
-  if (engine.name == "mariadb") condition = DiagnoseMariadb(probe);
+  if (engine.name == "mariadb") condition = DiagnoseMariadb(probe, "information_schema");
+  if (engine.name == "mysql") condition = DiagnoseMariadb(probe, "performance_schema");
   if (is_redis) condition = DiagnoseRedis(probe);
   const std::string who = absl::StrCat(engine.title, " on volume ", server.volume);
   const auto restart_with = [&](const char* option, const char* redis_option) {

@@ -53,6 +53,7 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   RETURN_IF_ERROR(CommandsOf(launcher).check_paths(request));
   for (const auto& [is_used, what] :
        {std::pair(!request.program_dir.empty(), "--bin"),
+        std::pair(request.engine == "mysql", "MySQL"),
         std::pair(request.endpoint.pool_size.has_value(), "--pool-size")}) {
     if (is_used) RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, what));
   }

@@ -3,6 +3,7 @@
 #include <glob.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace hexad::launcher {
 
@@ -25,7 +26,10 @@ bool Engine::IsInstalled(const std::vector<std::string>& program_dirs) const {
   if (std::ranges::any_of(program_dirs,
                           [this](const std::string& one) { return !ProgramIn(one).empty(); }))
     return true;
-  return !LastOf(program).empty();
+  std::error_code absent;
+  const std::filesystem::path found = std::filesystem::canonical(LastOf(program), absent);
+  return !absent &&
+         (name == "mariadb" || found.filename() != "mariadbd");  // Debian's mysqld is a link
 }
 
 void PreferPrograms(const std::string& directory, std::vector<std::string>& program_dirs) {
@@ -46,7 +50,7 @@ std::vector<std::string> Engine::OptionsOfClone(const std::vector<std::string>& 
 }
 
 const std::vector<Engine>& AllEngines() {
-  static const std::vector<Engine> kEngines = {Postgres(), Mariadb(), Redis()};
+  static const std::vector<Engine> kEngines = {Postgres(), Mariadb(), Mysql(), Redis()};
   return kEngines;
 }
 

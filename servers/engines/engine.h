@@ -1,6 +1,6 @@
 // Database servers that run unchanged on the files of a volume: what each needs in order to be made,
 // started, asked whether it serves, stopped and checked. One recipe each (postgres.cc, mariadb.cc,
-// redis.cc); serve_script.h runs them.
+// mysql.cc, redis.cc); serve_script.h runs them.
 //
 // A volume is a prefix of what was written to it, whatever ended its mount, and no write() is torn
 // (docs/guides/databases.md). Several settings follow from that, and each says how.
@@ -74,6 +74,7 @@ struct Engine {
   std::string (*connect_tls)(const RemoteServer& server) = nullptr;
   std::string (*hash_password)(const std::string& password) = nullptr;
   std::string (*log_in)(const std::string& token) = nullptr;
+  int host_port = 0;  // the default on hosts, where Debian's own servers have the usual ports
 
   // The server's program; empty if there is none.
   std::string ProgramIn(const std::string& directory) const;
@@ -93,6 +94,7 @@ void PreferPrograms(const std::string& directory, std::vector<std::string>& prog
 
 Engine Postgres();
 Engine Mariadb();
+Engine Mysql();
 Engine Redis();
 
 const std::vector<Engine>& AllEngines();

@@ -46,7 +46,8 @@ std::string MariadbRefusal(const std::string& name, const std::string& value) {
     return absl::StrCat("the data must be in the volume; import ", value,
                         " instead (docs/guides/mariadb-redis.md)");
   }
-  if (name.starts_with("defaults-")) return "copy the file to mariadb/data/my.cnf in the volume";
+  if (name.starts_with("defaults-"))
+    return "copy the file to my.cnf in the volume's data directory";
   if (value.empty() && (name == "skip-networking" || kNoServer.contains(name))) {
     return "the server must accept TCP connections";
   }
@@ -159,6 +160,7 @@ Engine Mariadb() {
       .password_flag = " -p",
       .connect_tls = ConnectToMariadbWithTls,
       .hash_password = HashForMariadb,
+      .host_port = 7306,
   };
 }
 

@@ -1,4 +1,4 @@
-// The little of MariaDB's client protocol that diagnosis and renewal need.
+// The little of MariaDB's and MySQL's client protocol that diagnosis and renewal need.
 #pragma once
 
 #include <string>
@@ -8,6 +8,7 @@
 namespace hexad::launcher {
 
 // Returns the body of the server's last packet, which starts with a zero byte after a login.
+// MySQL accepts a password only on its Unix socket.
 std::string LogInToMariadb(const ServerProbe& probe, const std::string& user,
                            const std::string& password);
 // Runs one statement of under 64 KiB and disconnects. Returns all packets of the response.

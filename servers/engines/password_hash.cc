@@ -33,6 +33,26 @@ std::string HmacSha256(const std::string& key, std::string text) {
   return mac;
 }
 
+std::string RepeatedTo(size_t bytes, const std::string& text) {
+  std::string repeated;
+  while (repeated.size() < bytes) repeated += text;
+  return repeated.substr(0, bytes);
+}
+
+// SHA-crypt's Base64 has its own alphabet and order.
+std::string EncodeCryptDigest(const std::string& digest) {
+  constexpr char kAlphabet[] = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  std::string text;
+  const auto at = [&digest](int index) { return uint32_t{static_cast<uint8_t>(digest[index])}; };
+  const auto append = [&](uint32_t bits, int count) {
+    for (; count > 0; --count, bits >>= 6) text += kAlphabet[bits % 64];
+  };
+  for (int i = 0; i < 210; i += 21)
+    append(at(i % 30) << 16 | at((i + 10) % 30) << 8 | at((i + 20) % 30), 4);
+  append(at(31) << 8 | at(30), 3);
+  return text;
+}
+
 }  // namespace
 
 std::string HashForPostgres(const std::string& password) {
@@ -55,6 +75,30 @@ std::string SaltedHashForPostgres(const std::string& password, std::string salt)
 std::string HashForMariadb(const std::string& password) {
   const std::string hash = DigestOf(EVP_sha1(), DigestOf(EVP_sha1(), password));
   return "*" + absl::AsciiStrToUpper(absl::BytesToHexString(hash));
+}
+
+// After Ulrich Drepper's specification, "Unix crypt using SHA-256 and SHA-512".
+std::string Sha256Crypt(const std::string& password, const std::string& salt) {
+  constexpr int kRounds = 5'000;
+  const size_t length = password.size();
+  const std::string alternate = Sha256Of(password + salt + password);
+  std::string digest = password + salt + RepeatedTo(length, alternate);
+  for (size_t bits = length; bits > 0; bits /= 2) digest += bits % 2 == 1 ? alternate : password;
+  digest = Sha256Of(digest);
+  const std::string key = RepeatedTo(length, Sha256Of(RepeatedTo(length * length, password)));
+  const size_t salts = 16 + static_cast<uint8_t>(digest[0]);
+  const std::string mixed_salt =
+      RepeatedTo(salt.size(), Sha256Of(RepeatedTo(salts * salt.size(), salt)));
+  for (int round = 0; round < kRounds; ++round) {
+    digest = Sha256Of(absl::StrCat(round % 2 == 1 ? key : digest, round % 3 == 0 ? "" : mixed_salt,
+                                   round % 7 == 0 ? "" : key, round % 2 == 1 ? digest : key));
+  }
+  return EncodeCryptDigest(digest);
+}
+
+std::string HashForMysql(const std::string& password) {
+  const std::string salt = absl::BytesToHexString(SecureRandomBytes(10));
+  return "$A$005$" + salt + Sha256Crypt(password, salt);
 }
 
 std::string HashForRedis(const std::string& password) {

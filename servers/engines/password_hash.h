@@ -13,6 +13,10 @@ std::string HashForPostgres(const std::string& password);
 std::string SaltedHashForPostgres(const std::string& password, std::string salt);
 // For mysql_native_password.
 std::string HashForMariadb(const std::string& password);
+// For caching_sha2_password, with a random salt.
+std::string HashForMysql(const std::string& password);
+// The last part of "$5$SALT$...", for 5,000 rounds. MySQL's salt is longer than crypt(3) allows.
+std::string Sha256Crypt(const std::string& password, const std::string& salt);
 // An ACL rule.
 std::string HashForRedis(const std::string& password);
 

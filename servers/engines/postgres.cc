@@ -220,6 +220,7 @@ Engine Postgres() {
       .overrides = PostgresOverrides,
       .connect_tls = ConnectToPostgresWithTls,
       .hash_password = HashForPostgres,
+      .host_port = 7432,
   };
 }
 

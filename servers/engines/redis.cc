@@ -151,6 +151,7 @@ Engine Redis() {
       .connect_tls = ConnectToRedisWithTls,
       .hash_password = HashForRedis,
       .log_in = LogInToRedis,
+      .host_port = 7379,
   };
 }
 

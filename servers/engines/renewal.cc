@@ -28,9 +28,9 @@ std::string ReloadPostgres(const ServerProbe& probe) {
   return postmaster && kill(*postmaster, SIGHUP) == 0 ? "" : DescribeResponse("");
 }
 
-std::string ReloadMariadb(const ServerProbe& probe, const std::string& token) {
+std::string ReloadMariadb(const ServerProbe& probe, const std::string& token, const char* sql) {
   std::string response = LogInToMariadb(probe, kSupervisorAccount, token);
-  if (response.starts_with('\0')) response = QueryMariadb(probe, "FLUSH LOCAL SSL").erase(0, 4);
+  if (response.starts_with('\0')) response = QueryMariadb(probe, sql).erase(0, 4);
   return response.starts_with('\0') ? "" : DescribeResponse(response);
 }
 
@@ -57,7 +57,8 @@ absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
   const ServerProbe probe(engine, serving);
   std::string failure = "this version cannot reload it";
   if (engine.name == "postgres") failure = ReloadPostgres(probe);
-  if (engine.name == "mariadb") failure = ReloadMariadb(probe, *token);
+  if (engine.name == "mariadb") failure = ReloadMariadb(probe, *token, "FLUSH LOCAL SSL");
+  if (engine.name == "mysql") failure = ReloadMariadb(probe, *token, "ALTER INSTANCE RELOAD TLS");
   if (engine.name == "redis") failure = ReloadRedis(engine, probe, *token);
   if (failure.empty()) return access.MarkLoaded(*pem);
   return control::Failed(absl::StatusCode::kUnavailable,

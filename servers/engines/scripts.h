@@ -17,6 +17,7 @@ extern const char kPostgresMaintenanceScript[];
 extern const char kPostgresReplicaScript[];
 extern const char kMysqlFamilyScript[];
 extern const char kMariadbScript[];
+extern const char kMysqlScript[];
 extern const char kRedisScript[];
 extern const char kRedisReplicaScript[];
 

@@ -155,6 +155,10 @@ bool MayBeOverridden(const Engine& engine, const std::vector<std::string>& words
   if (words.empty() || engine.overrides == nullptr) return false;
   const auto text = hexad::process::ReadFile(
       absl::StrCat(root, "/", engine.name, "/data/", engine.settings_file));
+  std::error_code unmounted;  // MySQL creates the file only when needed
+  if (absl::IsNotFound(text.status()) &&
+      std::filesystem::exists(root + "/" + engine.name, unmounted))
+    return false;
   return !text.ok() || std::ranges::any_of(engine.parse(words), [&](const ServerOption& option) {
     return engine.overrides(*text, option);
   });

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "control/base/explain.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::launcher {
 
@@ -24,9 +25,9 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
 
 absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change) {
   const bool has_replicas = change.replicas.value_or(0) > 0;
-  if (engine == "mariadb" && (has_replicas || change.max_lag_ms)) {
+  if ((engine == "mariadb" || engine == "mysql") && (has_replicas || change.max_lag_ms)) {
     return control::WrongUsage(
-        {"MariaDB has no read replicas",
+        {FindEngine(engine)->title + " has no read replicas",
          "its binary log would double the syncs of each commit, and a replica's pages "
          "differ from the primary's, so it could not share the volume",
          "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});

@@ -6,18 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
+#include "servers/engines/engine.h"
 
 namespace hexad::launcher {
 namespace {
 
 constexpr int kFirstInternalPortOnHosts = 7600;
 constexpr int kReaderPortOffset = 100;
-
-// Debian's own servers hold the usual ports.
-int FirstPortOnHosts(const std::string& engine) {
-  if (engine == "mariadb") return 7306;
-  return engine == "redis" ? 7379 : 7432;
-}
 
 // 0 if the range is full.
 int NextUnusedPort(const control::PortRange& range, uint64_t offset, const std::set<int>& used,
@@ -61,7 +56,7 @@ absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spe
     used.insert(port);
     return port != 0;
   };
-  bool has_all = assign(spec.port, FirstPortOnHosts(spec.engine));
+  bool has_all = assign(spec.port, FindEngine(spec.engine)->host_port);
   control::EndpointSpec& endpoint = spec.endpoint;
   const bool has_replicas = endpoint.replicas > 0;
   for (const auto& [port, is_needed] :

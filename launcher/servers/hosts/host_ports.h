@@ -19,7 +19,7 @@ struct ClonePorts {
 };
 
 // Assigns those that `spec` needs and lacks. Refuses a public port of another server that runs. `all`
-// is by volume.
+// is by volume. REQUIRES: its engine is known.
 absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spec,
                              const std::map<std::string, control::ServerSpec>& all,
                              const ClonePorts& clones);

@@ -124,7 +124,7 @@ leave_history() {
 # The binary log has no timelines, so each backtrack gets its own range of file numbers and GTIDs. The
 # old files must leave the index, or a GTID reader would skip the gap without an error; but crash
 # recovery needs them first. With an empty index the server continues from the .state file and the
-# highest file number. base-binlog makes a retry choose the same range.
+# highest file number.
 restart_binary_log() {
   as_user rm -f "$temporary/binlog"
   as_user tee "$temporary/init.sql" >/dev/null <<'SQL'
@@ -138,11 +138,7 @@ SQL
   base=$(in_data "$base")
   [ -e "$base.state" ] ||
     refuse "the binary log was not closed after its recovery" "$(suggest logs "$volume")"
-  if ! grep -qs "^$timeline/$known_backtrack " base-binlog; then
-    newest=$(printf '%s\n' "$base".* | sed -En 's/.*\.([1-9][0-9]*)[0-9]{5}$/\1/p' | sort -n | tail -n 1)
-    store base-binlog "$timeline/$known_backtrack ${newest:-0}"
-  fi
-  range=$(($(cut -d ' ' -f 2 base-binlog) + backtracks))
+  choose_binlog_range "$base"
   as_user truncate -s 0 "$(in_data "$index")"
   as_user touch "$base.$((range * 100000))"
   echo "$domain-$server_id-$((range * 1000000000000))" | as_user tee "$base.state" >/dev/null

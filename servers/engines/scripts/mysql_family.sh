@@ -76,6 +76,15 @@ check_log_indexes() {
   done
 }
 
+# choose_binlog_range BASENAME: sets $range. base-binlog makes a retry choose the same.
+choose_binlog_range() {
+  if ! grep -qs "^$timeline/$known_backtrack " base-binlog; then
+    newest=$(printf '%s\n' "$1".* | sed -En 's/.*\.([1-9][0-9]*)[0-9]{5}$/\1/p' | sort -n | tail -n 1)
+    store base-binlog "$timeline/$known_backtrack ${newest:-0}"
+  fi
+  range=$(($(cut -d ' ' -f 2 base-binlog) + backtracks))
+}
+
 check_passwords_apply() {
   [ "$(setting skip-grant-tables)" != TRUE ] ||
     refuse "skip-grant-tables is set, but this server requires a password" \

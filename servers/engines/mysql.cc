@@ -1,0 +1,61 @@
+// MySQL 8.4 or later, which Debian lacks. It has MariaDB's option syntax and protocol.
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "control/base/explain.h"
+#include "servers/engines/engine.h"
+#include "servers/engines/password_hash.h"
+#include "servers/engines/scripts.h"
+
+namespace hexad::launcher {
+namespace {
+
+bool MysqlOverrides(const std::string& text, const ServerOption& option) {
+  return absl::StrContains(text, "\"" + absl::StrReplaceAll(option.name, {{"-", "_"}}) + "\"");
+}
+
+// The client takes only one host.
+std::string ConnectToMysqlWithTls(const RemoteServer& server) {
+  return absl::StrCat(
+      "MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"), ")\" mysql -h ",
+      control::Quoted(server.hosts.front()), " -P ", server.port,
+      " -u root --ssl-mode=VERIFY_IDENTITY --ssl-ca=", control::Quoted(server.dir + "/ca.crt"));
+}
+
+}  // namespace
+
+Engine Mysql() {
+  Engine engine = Mariadb();
+  engine.name = "mysql";
+  engine.title = "MySQL";
+  engine.program = "/usr/sbin/mysqld";
+  engine.install = "install MySQL's server and client (docs/guides/engines.md)";
+  engine.settings = {
+      {"bind-address", "127.0.0.1", "no password is required, so only local clients may connect"},
+      {"socket", "", "clients connect over TCP"},
+      {"mysqlx", "OFF", "it would listen on all addresses, at one port for all servers"},
+      {"innodb-doublewrite", "OFF", "page writes are atomic on a volume"},
+      {"innodb-flush-method", "O_DIRECT",
+       "each page is one write, and is cached only in the buffer pool"},
+      {"flush", "ON", "acknowledged MyISAM writes are durable"},
+      {"relay-log", "relay", "the default name changes with the host"}};
+  engine.script = absl::StrCat(kMysqlFamilyScript, kMysqlScript);
+  engine.connect = [](int port) {
+    return absl::StrCat("mysql -h 127.0.0.1 -P ", port, " -u root");
+  };
+  engine.in_a_clone = {{"rpl-semi-sync-source-enabled", "OFF", "the parent's replicas"},
+                       {"group-replication-start-on-boot", "OFF", "the parent's group"},
+                       {"socket", "", "the parent's address"},
+                       {"mysqlx", "OFF", "the parent's address"},
+                       {"log-error", "", "the parent's files"},
+                       {"general-log-file", "general.log", "the parent's files"},
+                       {"slow-query-log-file", "slow.log", "the parent's files"}};
+  engine.settings_file = "mysqld-auto.cnf";
+  engine.overrides = MysqlOverrides;
+  engine.connect_tls = ConnectToMysqlWithTls;
+  engine.hash_password = HashForMysql;
+  engine.host_port = 7316;
+  return engine;
+}
+
+}  // namespace hexad::launcher
