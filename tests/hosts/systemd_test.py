@@ -127,7 +127,8 @@ class Systemd(DeploymentTest):
         cluster.admin.run("sh", "-c", f"ssh root@{second.name} {command}")
         await_runner(second)
         first.systemctl("start", "hexad-runner")
-        cluster.hexad("backup", "stop", "postgres")
+        cluster.hexad("backup", "stop", "postgres", code=1)  # its own copy of the archive lacks the last commits
+        self.assertFalse(cluster.status().get("jobs"))
 
     def ask(self, connect, query):
         return self.cluster.admin.attempt("sh", "-c", f'{connect} -XAtc "$0"', query).stdout.strip()
