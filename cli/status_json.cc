@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/branches/policy_text.h"
 #include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
 #include "cli/replicas/replica_text.h"
@@ -201,6 +202,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"vanished", volume.vanished},
       {"clone_of", TextOrNull(volume.parent)},
       {"forked_at", volume.parent.empty() ? Json(nullptr) : Json(volume.forked_at)},
+      {"policy", PolicyJson(volume.policy)},
       {"own_bytes", volume.own_bytes},
       {"shared_bytes", volume.shared_bytes},
       {"space", SpaceJson(cluster, volume.timeline)},

@@ -62,6 +62,8 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"volume list"},
     {"volume show"},
     {"volume retain"},
+    {"volume protect"},
+    {"volume unprotect"},
     {"volume drop"},
     {"backtrack"},
     {"clone"},

@@ -11,10 +11,12 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
+#include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/site_commands.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -118,6 +120,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   if (options.dry_run) return RunDry(session, *view, options, *target);
+  RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.volume));
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();

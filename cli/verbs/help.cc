@@ -44,6 +44,7 @@ std::vector<HelpGroup> HelpGroups() {
       {"Work with volumes and files",
        {"hexad volume create files --page-size 8192", "hexad volume list", "hexad volume show main",
         "hexad volume retain main --retention 24h --retention-log 4GiB",
+        "hexad volume protect shop", "hexad volume unprotect shop",
         "hexad volume drop dev --dry-run", "hexad mount files ./mnt",
         "hexad mount files@-10m ./earlier", "hexad umount files", "hexad run files -- ls -l",
         "hexad page main 0 --at -30s"}},

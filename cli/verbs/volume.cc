@@ -7,6 +7,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "cli/branches/policy_text.h"
+#include "cli/branches/volume_protect.h"
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/status/volume_space.h"
@@ -121,9 +123,13 @@ absl::Status RunList(const Session& session) {
                {"QUORUM"},
                {"ROLE"},
                {"WRITER"},
-               {"CLONE OF"}});
+               {"CLONE OF"},
+               {"AGE", Align::kRight},
+               {"LAST USE"},
+               {"EXPIRY"}});
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::VolumeSlack slack = control::SlackOf(volume, cluster);
+    const PolicyColumns policy = DescribePolicy(volume, cluster, NowMicros() / 1'000);
     table.AddRow(
         {volume.name, Thousands(volume.page_size), Thousands(volume.pgs.size()),
          Thousands(volume.epoch), Thousands(volume.vdl),
@@ -134,7 +140,8 @@ absl::Status RunList(const Session& session) {
                                                                      : " LOST"),
          volume.role.empty() ? "?" : volume.role, volume.writer.empty() ? "-" : volume.writer,
          volume.parent.empty() ? "-"
-                               : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at))});
+                               : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at)),
+         policy.age, policy.last_use, policy.expiry});
   }
   if (table.empty()) {
     std::cout << "no volumes.  Next: " << control::Command({"volume", "create", "NAME"}) << "\n";
@@ -254,6 +261,7 @@ void AddVolume(CLI::App& app, Session& session) {
     session.run = [&session, options] { return RunShow(session, options->name); };
   });
 
+  AddVolumeProtect(*volume, session);
   AddVolumeDrop(*volume, session);
 }
 

@@ -16,6 +16,7 @@
 #include "control/base/explain.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
+#include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
@@ -72,6 +73,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.name));
   if (options.dry_run) return ShowDrop(session, *launcher, options.name);
   const auto role = RoleToDrop(*launcher, options.name);
   if (role == quorum::VolumeRole::kDemoted && !options.force) {

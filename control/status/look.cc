@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/engine.h"
+#include "compute/repair/catalog.h"
 #include "control/admin_client.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
@@ -148,6 +149,7 @@ VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& v
                        .pages_per_pg = value.pages_per_pg(),
                        .retained_log_limit = value.has_retention() ? value.retention().log_bytes()
                                                                    : quorum::Retention().log_bytes};
+  volume.policy = compute::PolicyOf(value);
   std::map<uint32_t, std::pair<uint64_t, std::vector<SegmentOfNode>>> by_first_page;
   by_first_page[0].first = value.first_pg();
   // An abandoned attempt to grow leaves segments in a PG that the volume does not use.

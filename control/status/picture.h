@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "compute/cache/core/cache_terms.h"
+#include "compute/core/volume_policy.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
 #include "control/base/explain.h"
@@ -239,6 +240,7 @@ struct VolumePicture {
   std::string role = {};  // mirror, demoted or restoring; empty: a primary, or not known
   std::vector<ReplicaStatus> replicas = {};
   std::string reader_address = {};  // that leads to the replicas; empty: none
+  compute::VolumePolicy policy = {};
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.

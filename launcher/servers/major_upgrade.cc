@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "control/upgrade.h"
+#include "control/volume_policy.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -65,6 +66,9 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   const ServerRequest plain{.engine = request.engine, .volume = request.volume};
   RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--upgrade"));
+  // Only a backtrack could undo a failure.
+  if (request.engine != "postgres")
+    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), request.volume));
   const bool was_running =
       !FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).stopped;
   RETURN_IF_ERROR(site.stop(launcher, request.engine, request.volume));

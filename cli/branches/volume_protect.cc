@@ -1,0 +1,49 @@
+#include "cli/branches/volume_protect.h"
+
+#include <CLI/App.hpp>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "control/upgrade.h"
+#include "control/volume_policy.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/servers/server_request.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+absl::Status SetProtection(const Session& session, const std::string& name, bool is_protected) {
+  RETURN_IF_ERROR(launcher::CheckVolumeName(name));
+  ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
+  RETURN_IF_ERROR(
+      control::RequireLevel(launcher.cluster(), launcher::kBranchesLevel, "protecting a volume"));
+  ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), name));
+  RETURN_IF_ERROR(control::ChangeVolumePolicy(
+      launcher.cluster(), volume,
+      [&](compute::VolumePolicy& policy) { policy.is_protected = is_protected; }));
+  if (session.json) session.Print({{"name", name}, {"protected", is_protected}});
+  session.Say(absl::StrCat(
+      "volume ", name,
+      is_protected ? " is protected from drops, resets and backtracks" : " is not protected"));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddVolumeProtect(CLI::App& volume, Session& session) {
+  for (const bool protects : {true, false}) {
+    CLI::App* command =
+        protects ? volume.add_subcommand("protect", "Refuse to drop, reset or backtrack a volume")
+                 : volume.add_subcommand("unprotect", "Lift a volume's protection");
+    const auto name = std::make_shared<std::string>();
+    command->fallthrough();
+    command->add_option("NAME", *name, "Volume name")->required();
+    command->callback([&session, name, protects] {
+      session.run = [&session, name, protects] { return SetProtection(session, *name, protects); };
+    });
+  }
+}
+
+}  // namespace hexad::cli
