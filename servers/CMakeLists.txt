@@ -1,5 +1,5 @@
 # Ring 0.
-hexad_library(hexad_servers_core DIRECTORIES core LINK hexad_quorum)
+hexad_library(hexad_servers_core DIRECTORIES core LINK hexad_compute_core)
 
 hexad_library(hexad_endpoint DIRECTORIES endpoint
               LINK hexad_servers_core absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)

@@ -17,9 +17,11 @@
 #include "compute/io/clocks.h"
 #include "control/base/explain.h"
 #include "control/upgrade.h"
+#include "control/volume_policy.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/starter.h"
+#include "process/status_macros.h"
 #include "replication/follow/grpc/grpc_site.h"
 
 namespace hexad::launcher {
@@ -90,6 +92,13 @@ absl::Status KeepSecrets(const ClusterDir& dir, JobSpec& spec) {
 
 bool IsHeld(const JobReport& report) {
   return report.phase != JobPhase::kUnable && report.phase != JobPhase::kStopped;
+}
+
+bool MayHaveExpiringBranches(const control::Cluster& cluster) {
+  const auto engine = cluster.ConnectEngine();
+  const auto volumes = engine.ok() ? (*engine)->List() : engine.status();
+  return !volumes.ok() ||
+         std::ranges::any_of(*volumes, [](const auto& one) { return one.policy.expire_ms > 0; });
 }
 
 }  // namespace
@@ -190,7 +199,10 @@ absl::StatusOr<JobSpec> JobCluster::Register(JobSpec spec) const {
   if (dir_) {
     if (absl::Status kept = KeepSecrets(*dir_, spec); !kept.ok()) return kept;
   }
-  return registers_.Write(std::move(spec));
+  ASSIGN_OR_RETURN(spec, registers_.Write(std::move(spec)));
+  ASSIGN_OR_RETURN(const auto volume, control::FindVolume(cluster_, spec.volume));
+  RETURN_IF_ERROR(control::RecordVolumeUse(cluster_, volume));
+  return spec;
 }
 
 absl::Status JobCluster::NotRunning(const JobStatus& job) const {
@@ -220,10 +232,14 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
        "it starts by itself once a host has its files:\n    " + absl::StrJoin(steps, "\n    ")});
 }
 
+absl::Status JobCluster::EnsureRunner() const {
+  if (!is_local()) return absl::OkStatus();
+  RETURN_IF_ERROR(MakeRunnerFolder(*dir_));
+  return StartRunner(LocalCluster(*dir_, options_));
+}
+
 absl::Status JobCluster::EnsureRunning(const JobId& id) const {
-  if (is_local()) {
-    if (absl::Status runs = StartRunner(LocalCluster(*dir_, options_)); !runs.ok()) return runs;
-  }
+  RETURN_IF_ERROR(EnsureRunner());
   const control::Wait wait{"a runner to take the " + id.text(), 2 * kTakeoverTimeout,
                            control::Command({"doctor"}), options_.interrupted};
   return Await(id, wait, [](const JobReport&) { return true; }).status();
@@ -310,7 +326,8 @@ absl::Status StartRunnerIfNeeded(Launcher& local) {
     return nodes.ok() ? control::JobRegisters(*nodes).List() : nodes.status();
   };
   auto jobs = list();
-  if (jobs.ok() && jobs->empty()) return absl::OkStatus();
+  if (jobs.ok() && jobs->empty() && !MayHaveExpiringBranches(local.cluster()))
+    return absl::OkStatus();
   // Without a quorum nobody can tell, and the runner waits for one.
   if (absl::Status started = local.Start({kRunner}); !started.ok() || !jobs.ok()) return started;
   const auto is_reported = [](const JobStatus& job) {

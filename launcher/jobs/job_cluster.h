@@ -46,7 +46,9 @@ class JobCluster {
   // Registers the job, or replaces and restarts it. Secrets from the environment or a pipe are saved
   // in the cluster directory. Returns what is registered. Call EnsureRunning next.
   absl::StatusOr<control::JobSpec> Register(control::JobSpec spec) const;
-  // Starts a local cluster's runner, and waits until some runner has the job. If no host has the
+  // Starts a local cluster's runner. Hosts have theirs.
+  absl::Status EnsureRunner() const;
+  // Does that, and waits until some runner has the job. If no host has the
   // job's files, the error says what to copy where; the job stays registered, and starts by itself.
   absl::Status EnsureRunning(const control::JobId& id) const;
   // Returns the first current report for which `done` is true; its error ends the wait too. It fails
@@ -73,7 +75,7 @@ class JobCluster {
   LauncherOptions options_;
 };
 
-// For `hexad up`: starts the runner if the cluster has jobs, or may have some.
+// For `hexad up`: starts the runner if the cluster has jobs or expiring branches, or may have some.
 absl::Status StartRunnerIfNeeded(Launcher& local);
 
 }  // namespace hexad::launcher

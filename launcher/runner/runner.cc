@@ -15,6 +15,7 @@
 #include "control/base/explain.h"
 #include "control/jobs/job_claim.h"
 #include "launcher/machine/runner_name.h"
+#include "launcher/runner/branch_reaper.h"
 #include "launcher/runner/runner_metrics.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
@@ -298,7 +299,9 @@ absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& 
   RunnerMetrics metrics;
   absl::Status status = LockRunner(lock);
   if (status.ok()) status = metrics.Serve(options.metrics);
-  if (status.ok()) Runner(options, metrics).Run(launcher.interrupted);
+  if (!status.ok()) return status;
+  const std::jthread reaper(ReapBranches, options, launcher);
+  Runner(options, metrics).Run(launcher.interrupted);
   return status;
 }
 
@@ -322,6 +325,7 @@ absl::Status RunLocalRunner(const LocalCluster& local, bool detached) {
   }
   // A command that stopped the runner just now may not have seen this one.
   const std::string marker = RestartMarker(dir, kRunner);
+  const std::jthread reaper(ReapBranches, options, local.options());
   Runner(options, metrics).Run([&] {
     return local.options().interrupted() || (detached && access(marker.c_str(), F_OK) != 0);
   });

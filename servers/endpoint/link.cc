@@ -17,8 +17,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointRequest, kind, volume, offer)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointReport::Problem, what, why, next)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(EndpointReport, is_known, generation, activity,
                                                 writer_generation, replicas, clients, waiting,
-                                                draining, held, waited, aborted, is_listening,
-                                                problem, metrics)
+                                                draining, held, waited, aborted, is_pooling,
+                                                is_listening, problem, metrics)
 
 namespace {
 

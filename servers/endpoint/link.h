@@ -51,6 +51,7 @@ struct EndpointReport {
   // still open when a pool's drain timed out.
   uint32_t waited = 0;
   uint32_t aborted = 0;
+  bool is_pooling = false;  // PgBouncer runs, and may have idle clients
   bool is_listening = false;
   Problem problem = {};      // why it cannot listen, wake or pause
   std::string metrics = {};  // HOST:PORT

@@ -17,8 +17,9 @@ TEST(ServingWorkloads, TheOverlayMovesItsBaseAndFreesBlocksDuringFaults) {
 TEST(ServingWorkloads, TheEndpointReachesEveryOutcome) {
   CaseCounts counts;
   for (uint64_t seed = 1; seed <= 150; ++seed) CountEndpointCases(seed, counts);
-  for (const char* outcome : {"forwarded", "to_replicas", "rejected", "during_stop", "wakes",
-                              "timed_out", "refused", "abandoned", "late_reads"}) {
+  for (const char* outcome :
+       {"forwarded", "to_replicas", "rejected", "during_stop", "wakes", "timed_out", "refused",
+        "abandoned", "late_reads", "expired", "used_just_in_time"}) {
     EXPECT_GT(counts[outcome], 10U) << outcome;
   }
 }

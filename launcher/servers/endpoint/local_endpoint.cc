@@ -247,6 +247,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
           .held = now.held,
           .waited = waited_,
           .aborted = aborted_,
+          .is_pooling = pools_.state().is_running,
           .is_listening = listen_problem_.what.empty(),
           .problem = {problem.what, problem.why, problem.next}};
 }

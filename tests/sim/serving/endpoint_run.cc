@@ -234,6 +234,7 @@ Verdict RunEndpoint(uint64_t seed, const World::Narrate& narrate, CaseCounts& co
   StandaloneRun run("I30 endpoint", narrate);
   EndpointWorld(seed, run, counts).Run();
   RunReplicaLeases(seed, run, counts);
+  RunBranchExpiries(seed, run, counts);
   return run.verdict();
 }
 

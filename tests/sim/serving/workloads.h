@@ -21,5 +21,6 @@ void CountEndpointCases(uint64_t seed, CaseCounts& counts);
 
 class StandaloneRun;
 void RunReplicaLeases(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
+void RunBranchExpiries(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
 
 }  // namespace hexad::sim

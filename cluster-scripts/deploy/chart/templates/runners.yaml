@@ -1,4 +1,4 @@
-{{- if (.Values.jobs).secrets }}
+{{- if or (.Values.jobs).secrets (and .Values.servers (.Values.clones).replicas) }}
 {{ include "hexad.writers" (list . "runner" 3) }}
         {{- include "hexad.jobVolumes" (list . "") | indent 8 }}
       {{- include "hexad.unprivilegedPod" . | nindent 6 }}

@@ -1,0 +1,33 @@
+// The register "init/VOLUME": the SQL that must have run on a branch before a client connects. It is
+// outside the volume, so that it also applies after a backtrack.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "control/server_register.h"
+
+namespace hexad::control {
+
+inline constexpr size_t kMaxInitSqlBytes = 50'000;
+
+struct InitScripts {
+  std::vector<std::string> inherited = {};  // of its ancestors, the oldest first
+  std::string own = {};
+
+  std::vector<std::string> All() const;
+};
+
+// A usage error unless they are UTF-8, and fit into a register.
+absl::Status CheckInitScripts(const InitScripts& scripts);
+
+// Empty unless the spec has any. Then a missing register is an error.
+absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const std::string& volume,
+                                            const ServerSpec& spec);
+// Without scripts, it empties the register.
+absl::Status WriteInitScripts(const Connections& cluster, const std::string& volume,
+                              const InitScripts& scripts);
+
+}  // namespace hexad::control

@@ -1,0 +1,15 @@
+// Drops the branches that have expired (servers/core/branch_expiry.h). Every runner does so, without
+// a claim: the drop is atomic. It only frees the name, and the repairer deletes the data.
+#pragma once
+
+#include <stop_token>
+
+#include "launcher/runner/runner.h"
+
+namespace hexad::launcher {
+
+// Returns when it is asked to stop.
+void ReapBranches(const std::stop_token& stop, const RunnerOptions& options,
+                  const LauncherOptions& launcher);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,16 @@
+// Orders the commands of one cluster directory that create, reset or expire a branch.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/local_cluster.h"
+#include "process/unique_fd.h"
+
+namespace hexad::launcher {
+
+// Held until the result is closed. Other branches are not affected. DEADLINE_EXCEEDED after `timeout`.
+absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const std::string& name,
+                                             control::Millis timeout);
+
+}  // namespace hexad::launcher

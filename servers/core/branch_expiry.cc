@@ -1,0 +1,28 @@
+#include "servers/core/branch_expiry.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "quorum/base/check.h"
+
+namespace hexad::servers {
+
+BranchExpiry::Verdict BranchExpiry::Judge(const compute::VolumePolicy& policy, Facts facts,
+                                          int64_t wall_ms, Instant now) {
+  INVARIANT(policy.IsValid() && policy.expire_ms > 0);
+  const int64_t idle_ms = wall_ms - policy.used_ms;
+  const bool had_client = std::exchange(had_client_, facts.has_client);
+  if (facts.has_client) {
+    unused_since_.reset();
+    return idle_ms >= kRecordEvery.millis() ? Verdict::kRecordUse : Verdict::kKeep;
+  }
+  if (std::exchange(uses_, policy.uses) != policy.uses || !unused_since_) unused_since_ = now;
+  if (had_client) return Verdict::kRecordUse;
+  if (policy.is_protected || facts.has_job || facts.has_child) return Verdict::kKeep;
+  INVARIANT(*unused_since_ <= now);
+  const Duration needed = std::min(Duration::Millis(policy.expire_ms), kMinObservation);
+  return idle_ms >= policy.expire_ms && now - *unused_since_ >= needed ? Verdict::kDrop
+                                                                       : Verdict::kKeep;
+}
+
+}  // namespace hexad::servers

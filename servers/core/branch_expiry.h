@@ -1,0 +1,39 @@
+// Decides when one branch expires (docs/internals/forks.md, Expiry).
+//
+// The caller reads the branch's policy, then gathers the facts, and drops it only if the policy is
+// still the same. Every user first becomes visible in the facts, and then changes the policy. So either
+// the facts show the user, or the drop fails, or the user learns that the branch is gone.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "compute/core/volume_policy.h"
+#include "quorum/base/instant.h"
+
+namespace hexad::servers {
+
+class BranchExpiry {
+ public:
+  struct Facts {
+    bool has_client = false;  // or that cannot be ruled out
+    bool has_job = false;     // a backup or mirror
+    bool has_child = false;
+  };
+  enum class Verdict : uint8_t { kKeep, kRecordUse, kDrop };
+
+  // A branch must have been seen unused for this long, or for its whole period if that is shorter. So
+  // its clients get a chance after an outage, or a jump of the clock.
+  static constexpr Duration kMinObservation = Duration::Seconds(600);
+  static constexpr Duration kRecordEvery = Duration::Seconds(60);
+
+  // REQUIRES: the policy expires, and there is no gap in the observations; otherwise start anew.
+  Verdict Judge(const compute::VolumePolicy& policy, Facts facts, int64_t wall_ms, Instant now);
+
+ private:
+  uint64_t uses_ = 0;                    // of the last policy
+  std::optional<Instant> unused_since_;  // empty while it has a client, and at first
+  bool had_client_ = false;
+};
+
+}  // namespace hexad::servers
