@@ -10,6 +10,7 @@
 #include "cli/interrupt.h"
 #include "cli/report.h"
 #include "control/callers.h"
+#include "control/servers/init_scripts.h"
 #include "control/servers/server_wait.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/server_process.h"
@@ -80,6 +81,11 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
   if (!options.ok()) return options.status();
   theirs->options = *std::move(options);
   theirs->origin.clear();  // a volume of the other cluster
+  theirs->shard = {};
+  ASSIGN_OR_RETURN(const auto scripts,
+                   control::ReadInitScripts(primary.jobs.cluster(), volume, *theirs));
+  if (theirs->has_init_sql)
+    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), volume, scripts));
   ASSIGN_OR_RETURN(const auto warnings,
                    launcher::CommandsOf(launcher).save_stopped(launcher, {volume, *theirs}));
   for (const std::string& warning : warnings) std::cerr << "warning: " << warning << "\n";

@@ -55,7 +55,11 @@ nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server) 
 }
 
 void PrintRunningServer(const Session& session, const launcher::RunningServer& server) {
-  if (session.json) return session.Print(RunningServerJson(server));
+  if (session.json) {
+    nlohmann::ordered_json json = session.Take();
+    json.update(RunningServerJson(server));
+    return session.Print(json);
+  }
   if (server.summary.empty()) {
     PrintLocalServer(server);
   } else {

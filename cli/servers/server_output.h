@@ -9,6 +9,7 @@
 namespace hexad::cli {
 
 nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server);
+// With --json, it extends the object that the command has printed so far.
 void PrintRunningServer(const Session& session, const launcher::RunningServer& server);
 
 }  // namespace hexad::cli

@@ -7,8 +7,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/branches/branch_flags.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/server_output.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
@@ -17,9 +19,11 @@
 #include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
+#include "launcher/jobs/job_cluster.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/branch_lock.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
@@ -35,10 +39,11 @@ struct CloneOptions {
   std::string name;
   std::string at;
   bool dry_run = false;
+  BranchFlags branch;
 };
 
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
-  if (absl::IsUnavailable(why) && !control::StoryOf(why).next.empty()) return why;
+  if (!control::StoryOf(why).next.empty()) return why;
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
                                ? control::Command({"volume", "list"})
                                : control::Command({"history", options.volume});
@@ -66,6 +71,7 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
     std::cout << "no mount of " << options.volume
               << " responds; the clone has all durable writes\n";
   }
+  if (options.branch.serve) return;
   // What holds files is for a mount, and no compute remembers it.
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
     const auto server = launcher::FindServerSpec(launcher, options.volume);
@@ -86,14 +92,20 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
 }
 
 absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& launcher,
-                           const CloneOptions& options, const v1::CloneVolumeRequest& request) {
+                           const CloneOptions& options, const launcher::BranchRequest& branch) {
+  const v1::CloneVolumeRequest& request = branch.clone;
   auto parent = control::VolumeView::Of(launcher.cluster(), options.volume);
   if (!parent.ok()) return CannotClone(options, parent.status());
-  const absl::Status taken = control::VolumeView::Of(launcher.cluster(), options.name).status();
-  if (taken.ok()) {
-    return CannotClone(options, absl::AlreadyExistsError("volume " + options.name + " exists"));
+  const auto plan = launcher::PlanBranch(launcher, branch);
+  if (!plan.ok()) return CannotClone(options, plan.status());
+  if (plan->existing)
+    session.Say((branch.reset ? "would discard the data of volume " : "would keep volume ") +
+                options.name);
+  if (plan->existing && !branch.reset) {
+    if (session.json)
+      session.Print({{"name", options.name}, {"parent", options.volume}, {"dry_run", true}});
+    return absl::OkStatus();
   }
-  if (!absl::IsNotFound(taken)) return CannotClone(options, taken);
   absl::StatusOr<uint64_t> lsn = parent->state().vdl();
   if (request.has_target()) {
     lsn = request.target().has_lsn() ? request.target().lsn() : ReadPointOf(*parent, options.at);
@@ -110,46 +122,16 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
   return absl::OkStatus();
 }
 
-absl::Status RunClone(const Session& session, const CloneOptions& options) {
-  for (const std::string& name : {options.volume, options.name}) {
-    if (absl::Status named = launcher::CheckVolumeName(name); !named.ok()) return named;
-  }
-  v1::CloneVolumeRequest request;
-  request.set_volume(options.volume);
-  request.set_name(options.name);
-  const int64_t typed_us = NowMicros();
-  if (!options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now")) {
-    const auto target = ParseTarget(options.at, typed_us);
-    if (!target.ok()) return target.status();
-    *request.mutable_target() = *target;
-  }
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  if (request.has_target()) {
-    auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
-    if (!view.ok()) return view.status();
-    const auto target = ParseTargetAt(*view, options.at, typed_us);
-    if (!target.ok()) return target.status();
-    *request.mutable_target() = *target;
-    const absl::Status possible =
-        CheckTarget(*view, request.target(), options.at, PastOf::kBranches);
-    if (!possible.ok()) return CannotClone(options, possible);
-  }
-  if (options.dry_run) return ShowClonePlan(session, *launcher, options, request);
-  const auto clone = launcher::CloneVolume(*launcher, request);
-  if (!clone.ok()) return CannotClone(options, clone.status());
-  const v1::CloneVolumeAnswer& made = clone->answer;
-  const std::optional<control::MountFlush>& flush = clone->flush;
+void ShowClone(const Session& session, launcher::Launcher& launcher, const CloneOptions& options,
+               const control::CloneResult& clone) {
+  const v1::CloneVolumeAnswer& made = clone.answer;
+  const std::optional<control::MountFlush>& flush = clone.flush;
   if (flush.has_value() && !flush->skipped.empty()) {
     std::cerr << "warning: the clone may lack unsynced writes: " << flush->skipped
               << ". To include them, run sync on a file of that mount and clone again\n";
   }
-  RETURN_IF_ERROR(launcher::InheritServer(*launcher, options.volume, options.name));
-  const auto copied = CopiedBytes(*launcher, options.name);
-  if (!session.json) {
-    Print(*launcher, options, *clone, copied);
-    return absl::OkStatus();
-  }
+  const auto copied = CopiedBytes(launcher, options.name);
+  if (!session.json) return Print(launcher, options, clone, copied);
   nlohmann::ordered_json json{{"name", options.name},
                               {"parent", options.volume},
                               {"forked_at", made.forked_at().lsn()},
@@ -158,11 +140,80 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   if (copied.has_value()) json["copied_bytes"] = *copied;
   if (flush.has_value()) json["flushed"] = flush->vdl.has_value() && flush->skipped.empty();
   if (made.has_volume()) {
-    json["compute"] = launcher->client().Writer().address;
+    json["compute"] = launcher.client().Writer().address;
     json["opening_us"] = made.opening_us();
   }
   session.Print(json);
+}
+
+absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, CloneOptions& options,
+                        launcher::BranchRequest& request) {
+  ASSIGN_OR_RETURN(const auto endpoint, ParseEndpointFlags(options.branch.endpoint));
+  const auto branch = launcher::EnsureBranch(launcher, request);
+  if (!branch.ok()) return CannotClone(options, branch.status());
+  options.branch.serve |=
+      branch->was_serving && (request.reset || request.expire_ms || !request.own.init_sql.empty());
+  request.if_missing = true;  // if the rest has to be repeated
+  request.reset = false;
+  if (branch->made) {
+    ShowClone(session, launcher, options, *branch->made);
+  } else {
+    session.Say(absl::StrCat("volume ", options.name, " is already a clone of ", options.volume));
+    if (session.json) session.Print({{"name", options.name}, {"parent", options.volume}});
+  }
+  if (session.json) {
+    session.Add("created", branch->made && !branch->was_reset);
+    session.Add("reset", branch->was_reset);
+  }
+  if (request.expire_ms > 0) {
+    ASSIGN_OR_RETURN(const auto jobs,
+                     launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
+    ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
+    RETURN_IF_ERROR(jobs.EnsureRunner());
+    session.Say(absl::StrCat("it expires after ", options.branch.expire, " without a client"));
+  }
+  if (!options.branch.serve) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto server, launcher::ServeBranch(launcher, request.clone, endpoint));
+  PrintRunningServer(session, server);
   return absl::OkStatus();
+}
+
+// Before the clone is made.
+absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOptions& options) {
+  ASSIGN_OR_RETURN(const auto endpoint, ParseEndpointFlags(options.branch.endpoint));
+  const auto parent = launcher::FindServerSpec(launcher, options.volume);
+  if (parent.ok()) return launcher::CheckEndpointSupported(parent->engine, endpoint);
+  if (!absl::IsNotFound(parent.status())) return parent.status();
+  return control::WrongUsage({"there is no database server on a volume " + options.volume,
+                              "--serve starts one like the parent's",
+                              control::Command({"status"})});
+}
+
+absl::Status RunClone(const Session& session, CloneOptions options) {
+  constexpr int kAttempts = 10;
+  const int64_t typed_us = NowMicros();
+  ASSIGN_OR_RETURN(launcher::BranchRequest request,
+                   ParseBranchFlags(options.volume, options.name, options.branch));
+  options.name = request.clone.name();
+  const bool has_target = !options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now");
+  if (has_target) RETURN_IF_ERROR(ParseTarget(options.at, typed_us).status());
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  ASSIGN_OR_RETURN(const auto lock,
+                   launcher::LockBranch(launcher, options.name, std::chrono::minutes(15)));
+  if (options.branch.serve) RETURN_IF_ERROR(CheckCanServe(launcher, options));
+  if (has_target) {
+    ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), options.volume));
+    ASSIGN_OR_RETURN(*request.clone.mutable_target(), ParseTargetAt(view, options.at, typed_us));
+    const absl::Status possible =
+        CheckTarget(view, request.clone.target(), options.at, PastOf::kBranches);
+    if (!possible.ok()) return CannotClone(options, possible);
+  }
+  if (options.dry_run) return ShowClonePlan(session, launcher, options, request);
+  for (int attempt = 1;; ++attempt) {
+    absl::Status made = MakeBranch(session, launcher, options, request);
+    if (!absl::IsAborted(made) || attempt == kAttempts) return made;
+    session.Take();
+  }
 }
 
 }  // namespace
@@ -172,12 +223,14 @@ void AddClone(CLI::App& app, Session& session) {
       "clone", "Create a copy-on-write clone of a volume, now or at an earlier time");
   auto options = std::make_shared<CloneOptions>();
   verb->add_option("VOLUME", options->volume, "Source volume")->required();
-  verb->add_option("NEW", options->name, "Name of the clone")->required();
+  verb->add_option("NEW", options->name, "Name of the clone");
   AddTimeOption(
       *verb, options->at,
       "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
   verb->add_flag("--dry-run", options->dry_run, "Check the name and the time; change nothing");
+  AddBranchFlags(*verb, options->branch);
   verb->callback([&session, options] {
+    if (options->name.empty() && options->branch.git_name.empty()) throw CLI::RequiredError("NEW");
     session.run = [&session, options] { return RunClone(session, *options); };
   });
 }

@@ -18,6 +18,7 @@
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/branches.h"
 #include "launcher/servers/clones/clone_manager.h"
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
@@ -146,6 +147,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.options = {.set = std::move(words), .reset = options.reset};
   request.endpoint = *change;
   request.program_dir = options.program_dir;
+  launcher::PauseIfExpiring(*launcher, request);
   RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
   if (!options.upgrade.empty())
     return RunMajorUpgrade(session, *launcher, request, options.upgrade);

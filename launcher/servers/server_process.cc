@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "control/servers/init_scripts.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -83,6 +84,9 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   if (!options.ok()) return options.status();
   Serving serving = ServingOf(dir, engine, server);
   serving.options = *std::move(options);
+  ASSIGN_OR_RETURN(const auto scripts,
+                   control::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
+  serving.init_scripts = scripts.All();
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
   absl::StatusOr<std::string> folder = std::string(kServerFolder);
   if (serving.user.empty()) folder = MountFolder(dir, server.volume);

@@ -23,6 +23,16 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   return spec;
 }
 
+void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec) {
+  spec.engine = settings.engine;
+  spec.stopped = true;
+  spec.options = settings.options;
+  spec.has_init_sql = settings.has_init_sql;
+  const int bus_port = spec.shard.bus_port;
+  spec.shard = settings.shard;
+  if (spec.shard.exists()) spec.shard.bus_port = bus_port;
+}
+
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {
   const control::Story story = control::StoryOf(cause);

@@ -35,6 +35,9 @@ struct ServerRequest {
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request);
 
+// For SiteCommands::save_stopped. `spec` keeps its ports and its endpoint.
+void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec);
+
 struct RunningServer {
   std::string volume;
   control::ServerSpec spec = {};

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/micros_since.h"
+#include "control/servers/init_scripts.h"
 #include "control/volume_role.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
@@ -304,10 +305,9 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
   if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
   SavedServer server{.volume = settings.volume};
   if (known.ok()) server.spec = known->spec;
-  server.spec.engine = engine->name;
   if (!settings.spec.program_dirs.empty()) server.spec.program_dirs = settings.spec.program_dirs;
-  server.spec.stopped = true;
-  std::vector<std::string>& options = server.spec.options = settings.spec.options;
+  AdoptSettings(settings.spec, server.spec);
+  std::vector<std::string>& options = server.spec.options;
   const std::vector<std::string> references = TakeReferences(options);
   ASSIGN_OR_RETURN(
       options,
@@ -333,6 +333,8 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   for (const Mount& mount : stop->mounts) Signal(mount.process, SIGKILL).IgnoreError();
   absl::Status done = AwaitStop(launcher, *stop);
   if (done.ok()) done = control::ServerRegister(launcher.cluster(), volume).Remove();
+  if (done.ok() && LoadServer(dir, volume).value_or(SavedServer()).spec.has_init_sql)
+    done = control::WriteInitScripts(launcher.cluster(), volume, {});
   if (done.ok()) done = SecretStore(dir.secrets_folder(), volume).Remove();
   if (!done.ok()) return done;
   if (dir.StateOf(volume) == ProcessState::kDown) dir.Forget(volume);

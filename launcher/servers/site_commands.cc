@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "control/servers/init_scripts.h"
 #include "control/upgrade.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
@@ -60,12 +61,19 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   return absl::OkStatus();
 }
 
-absl::Status InheritServer(Launcher& launcher, const std::string& parent,
-                           const std::string& clone) {
+absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,
+                           const OwnSettings& own) {
   const auto known = CurrentSpec(launcher, parent);
   if (!known.ok()) return absl::IsNotFound(known.status()) ? absl::OkStatus() : known.status();
   SavedServer server{.volume = clone, .spec = *known};
   if (known->origin.empty() && known->port != 0) server.spec.origin = parent;
+  server.spec.shard = own.shard;
+  ASSIGN_OR_RETURN(const auto scripts,
+                   control::ReadInitScripts(launcher.cluster(), parent, *known));
+  server.spec.has_init_sql = known->has_init_sql || !own.init_sql.empty();
+  if (server.spec.has_init_sql)
+    RETURN_IF_ERROR(
+        control::WriteInitScripts(launcher.cluster(), clone, {scripts.All(), own.init_sql}));
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   // With the parent's references, the clone refuses to start instead of dropping a password.
   const auto options =

@@ -32,8 +32,14 @@ const SiteCommands& CommandsOf(const Launcher& launcher);
 // Refuses what the engine, the site or the cluster's level does not support.
 absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
 
+// What a clone does not get from its parent.
+struct OwnSettings {
+  std::string init_sql = {};
+  control::ShardSpec shard = {};
+};
 // Gives a new clone a stopped server with its parent's options, which may require a password.
-absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);
+absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,
+                           const OwnSettings& own = {});
 
 // Likewise for a volume that was restored from a backup. Returns a warning for each option that it
 // cannot have here.

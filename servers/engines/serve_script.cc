@@ -6,13 +6,16 @@
 #include <fstream>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/access_dir.h"
+#include "servers/engines/password_hash.h"
 #include "servers/engines/pool_access.h"
 #include "servers/engines/scripts.h"
 #include "servers/engines/server_options.h"
@@ -98,6 +101,17 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
                       "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");
 }
 
+// Returns the shell variable with their file names.
+absl::StatusOr<std::string> StoreInitScripts(const Serving& serving) {
+  std::vector<std::string> names;
+  for (const std::string& sql : serving.init_scripts) {
+    names.push_back("init-" + absl::BytesToHexString(Sha256Of(sql).substr(0, 16)));
+    RETURN_IF_ERROR(process::WriteFileAtomically(serving.recipe_dir + "/" + names.back(), sql,
+                                                 {.mode = 0600, .sync = false}));
+  }
+  return absl::StrCat("init_scripts='", absl::StrJoin(names, " "), "'\n");
+}
+
 absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
@@ -129,10 +143,11 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   const auto pool =
       serving.has_pool ? PoolScript(serving.recipe_dir, serving.secrets_dir) : NoPoolScript();
   if (!pool.ok()) return pool.status();
+  ASSIGN_OR_RETURN(const std::string init_scripts, StoreInitScripts(serving));
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
-  script << ScriptVariables(engine, serving, options) << *access << *pool << kLibraryScript
-         << kMaintenanceScript << engine.script << "\n"
+  script << ScriptVariables(engine, serving, options) << init_scripts << *access << *pool
+         << kLibraryScript << kMaintenanceScript << engine.script << "\n"
          << kStepsScript;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));

@@ -11,6 +11,7 @@
 //   prepare             always: writes the configuration, and removes what a crash left
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
 //   upgrade_data        with Serving::upgrade_version (scripts/maintenance.sh)
+//   run_sql_file FILE   for each of Serving::init_scripts that has not run on this data
 //   serve               always: ends with `become`
 //
 // library.sh's find_version also calls default_programs and read_version.
@@ -67,6 +68,7 @@ struct Serving {
   std::vector<std::string> program_dirs = {};  // searched in this order, before Debian's
   std::string upgrade_version = {};            // as in control::UpgradeSpec
   uint64_t upgrade_lsn = 0;
+  std::vector<std::string> init_scripts = {};  // SQL that must have run on the data, in this order
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

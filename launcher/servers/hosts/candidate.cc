@@ -273,7 +273,7 @@ class HostSite final : public servers::ServerSite {
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     log_.Finish();
     std::string secrets = ReadAllServerSecrets(options_);
-    auto process = SpawnStandby(options_, spec_);
+    auto process = SpawnStandby(options_, nodes_, spec_);
     if (!process.ok()) return process.status();
     if (spec_.endpoint.exists()) (*process)->ProbeEagerly();
     run_ = MountRun{*std::move(process), revision_, std::move(secrets)};

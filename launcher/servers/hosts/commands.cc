@@ -12,6 +12,7 @@
 #include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
+#include "control/servers/init_scripts.h"
 #include "control/servers/server_wait.h"
 #include "control/servers/switchover.h"
 #include "control/time_travel.h"
@@ -310,9 +311,7 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
   ASSIGN_OR_RETURN(const ServerSpec old, ReadSpecToReplace(launcher.cluster(), settings.volume));
   ServerSpec spec = old;
-  spec.engine = engine->name;
-  spec.stopped = true;
-  spec.options = settings.spec.options;
+  AdoptSettings(settings.spec, spec);
   if (old.port == 0) spec.origin = settings.spec.origin;
   std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
   if (spec != old)
@@ -328,6 +327,8 @@ absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) 
   if (absl::IsNotFound(spec.status())) return absl::OkStatus();
   if (spec.ok()) RETURN_IF_ERROR(control::RetirePorts(cluster, volume, *spec));
   if (absl::Status removed = source.Remove(); !removed.ok()) return removed;
+  if (spec.ok() && spec->has_init_sql)
+    RETURN_IF_ERROR(control::WriteInitScripts(cluster, volume, {}));
   return control::AwaitNoServer(cluster, volume);
 }
 

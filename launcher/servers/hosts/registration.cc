@@ -69,7 +69,9 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
     RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kClonesOnHostsLevel,
                                           "a server on a clone without init --serve"));
     ASSIGN_OR_RETURN(const compute::VolumeEntry entry, engine.Find(before.volume));
-    spec.clone_id = entry.timeline.value();
+    // Its password derives from this, and so survives a reset.
+    if (spec.clone_id == 0)
+      spec.clone_id = spec.shard.exists() ? spec.shard.group_id : entry.timeline.value();
   }
   return spec;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/servers/clone_policy.h"
+#include "control/servers/init_scripts.h"
 #include "launcher/machine/ports.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/sockets.h"
@@ -98,6 +99,7 @@ std::string PublicListenHost(const CandidateOptions& options) {
 }
 
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
+                                                            const control::Connections& nodes,
                                                             const control::ServerSpec& spec) {
   const auto found = EngineOf({.volume = options.volume, .spec = spec});
   if (!found.ok()) return found.status();
@@ -116,6 +118,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.options = spec.options;
   serving.upgrade_version = spec.upgrade.version;
   serving.upgrade_lsn = spec.upgrade.lsn;
+  ASSIGN_OR_RETURN(const auto scripts, control::ReadInitScripts(nodes, options.volume, spec));
+  serving.init_scripts = scripts.All();
   serving.secrets_dir = options.secrets_dir;
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
   MountFiles files = MountFilesOf(options);

@@ -19,6 +19,7 @@ std::string PublicListenHost(const CandidateOptions& options);
 
 // The mount gets SIGTERM when the calling thread exits. REQUIRES: the candidate's last mount has exited.
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
+                                                            const control::Connections& nodes,
                                                             const control::ServerSpec& spec);
 // Whether the mount has acquired the volume and its lease, now or earlier.
 bool HasTakenOver(const ServerProcess& run);

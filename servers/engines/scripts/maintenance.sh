@@ -56,3 +56,17 @@ run_upgrade() {
   with_progress "upgrading $title $data_version to $upgrade" upgrade_data
   rm upgrade-attempt
 }
+
+# Each has run if the volume has its marker, which a backtrack or an earlier clone loses with its effects.
+run_init_scripts() {
+  for name in $init_scripts; do
+    [ ! -e "$name" ] || continue
+    with_progress 'running the file of --init-sql' run_sql_file "$recipe_dir/$name"
+    store "$name" ''
+    sync "$name"
+  done
+}
+fail_init_script() {
+  refuse "its --init-sql failed: $(tail -n 1 "$recipe_dir/errors")" \
+         "correct the file, then: $(suggest clone PARENT "$volume" --reset --serve --init-sql FILE)"
+}

@@ -145,3 +145,11 @@ upgrade_data() {
   record_version
   rm upgrade
 }
+
+# Loading the privileges enables statements for accounts. The client would roll back an open transaction
+# without an error, but SET TRANSACTION fails in one.
+feed_sql_file() {
+  { cat "$1" && printf '\n;\nSET TRANSACTION READ WRITE;\n'; } |
+    private_client --init-command='FLUSH LOCAL PRIVILEGES' --skip-reconnect
+}
+run_sql_file() { with_private_server feed_sql_file "$1" || fail_init_script; }

@@ -83,3 +83,21 @@ upgrade_data() {
   prepare
   exec 8<&-
 }
+
+# Errors are terse, and stay out of the log, because their details would show rows and passwords.
+run_sql_file() {
+  prepare_private
+  # shellcheck disable=SC2086 # one argument per word
+  become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" -c port="$port" $private_options \
+         -c log_min_messages=log -c log_min_error_statement=panic -c full_page_writes=on &
+  await_private as_user "$programs/pg_isready" --host="$private" --port="$port" --username="$superuser" --dbname=postgres
+  result=0
+  as_user env PGCLIENTENCODING=UTF8 "$programs/psql" --host="$private" --port="$port" --username="$superuser" \
+          --dbname=postgres -Xq -v ON_ERROR_STOP=1 -v VERBOSITY=terse --file=- --command="$no_open_transaction" \
+          <"$1" >/dev/null 2>"$recipe_dir/errors" || result=1
+  stop_private INT
+  exec 8<&-
+  [ "$result" = 0 ] || fail_init_script
+}
+# psql would roll it back without an error.
+no_open_transaction="DO 'BEGIN IF txid_current_if_assigned() IS NOT NULL THEN RAISE ''it lacks a COMMIT''; END IF; END'"

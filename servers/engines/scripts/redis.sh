@@ -363,3 +363,5 @@ serve() {
   cd data
   become "$tools-server" ./redis.conf --port "$port" "$@"
 }
+
+run_sql_file() { refuse "$product runs no SQL" "clone it again without --init-sql"; }

@@ -184,4 +184,5 @@ record_version
 store lineage "$timeline $last_backtrack $inode"
 store volume "$volume"
 run_upgrade
+run_init_scripts
 serve

@@ -1,0 +1,216 @@
+#include "launcher/servers/branches.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "control/jobs/job_registers.h"
+#include "control/servers/init_scripts.h"
+#include "control/upgrade.h"
+#include "control/volume_policy.h"
+#include "launcher/look.h"
+#include "launcher/mounts.h"
+#include "launcher/time_travel.h"
+#include "launcher/volumes.h"
+#include "process/backtrack_file.h"
+#include "process/status_macros.h"
+#include "servers/engines/password_hash.h"
+
+namespace hexad::launcher {
+namespace {
+
+template <class T>
+absl::StatusOr<std::optional<T>> IfFound(absl::StatusOr<T> found) {
+  if (absl::IsNotFound(found.status())) return std::optional<T>();
+  RETURN_IF_ERROR(found.status());
+  return std::optional<T>(*std::move(found));
+}
+
+// Only the segments know that of a clone by an older release.
+std::string ParentNameOf(const Launcher& launcher, const compute::VolumeEntry& volume) {
+  if (volume.policy.created_ms > 0) return volume.policy.parent;
+  const control::ClusterPicture cluster = Look(launcher);
+  const auto found = std::ranges::find(cluster.volumes, volume.name, &control::VolumePicture::name);
+  return found == cluster.volumes.end() ? "" : found->parent;
+}
+
+absl::Status CheckMayReset(const Launcher& launcher, const std::string& name) {
+  RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), name));
+  const std::string what = "cannot reset volume " + name;
+  if (const auto mount = FindMount(launcher.dir(), name); mount && mount->serves.empty())
+    return control::Refused(
+        {what, "it is mounted at " + mount->folder, control::Command({"umount", name})});
+  ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
+  ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
+  for (const control::JobStatus& job : jobs) {
+    if (job.id.volume != name || absl::IsNotFound(job.spec.status())) continue;
+    return control::Refused({what, absl::StrCat("it has a ", NameOf(job.id.kind)),
+                             control::Command({NameOf(job.id.kind), "stop", name})});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& request) {
+  const std::string& parent = request.clone.volume();
+  const std::string& sql = request.own.init_sql;
+  if (sql.empty() && !request.expire_ms) return absl::OkStatus();
+  const std::string flag = sql.empty() ? "--expire" : "--init-sql";
+  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, flag));
+  ASSIGN_OR_RETURN(const auto server, IfFound(FindServerSpec(launcher, parent)));
+  if (!server || (!sql.empty() && server->engine == "redis")) {
+    return control::WrongUsage({flag + " does not apply to a clone of " + parent,
+                                server ? "Redis runs no SQL" : "that volume has no database server",
+                                "omit " + flag});
+  }
+  ASSIGN_OR_RETURN(const auto scripts,
+                   control::ReadInitScripts(launcher.cluster(), parent, *server));
+  return control::CheckInitScripts({scripts.All(), sql});
+}
+
+// Its server's spec stays, with its ports.
+absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan) {
+  if (plan.server) RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
+  const bool is_in_compute = std::ranges::count(launcher.record().clones, name) > 0;
+  if (is_in_compute) RETURN_IF_ERROR(ForgetClone(launcher, name));
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  // The nodes may still count the writer that has just stopped.
+  const bool had_writer = is_in_compute || plan.server.has_value();
+  if (auto dropped = engine->Drop(name, had_writer); !absl::IsNotFound(dropped))
+    RETURN_IF_ERROR(dropped);
+  return process::AnnounceBacktrack(launcher.dir().backtrack_file());
+}
+
+// `has_new_data` replaces the options of an existing server with the parent's.
+absl::Status SettleBranchServer(Launcher& launcher, const BranchRequest& request,
+                                bool has_new_data) {
+  const std::string& name = request.clone.name();
+  OwnSettings own = request.own;
+  ASSIGN_OR_RETURN(auto server, IfFound(FindServerSpec(launcher, name)));
+  if (!server) return InheritServer(launcher, request.clone.volume(), name, own);
+  ASSIGN_OR_RETURN(control::InitScripts scripts,
+                   control::ReadInitScripts(launcher.cluster(), name, *server));
+  if (own.init_sql.empty()) own.init_sql = scripts.own;
+  if (has_new_data) return InheritServer(launcher, request.clone.volume(), name, own);
+  if (std::exchange(scripts.own, own.init_sql) == own.init_sql) return absl::OkStatus();
+  RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, server->engine, name));
+  RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), name, scripts));
+  server->has_init_sql = true;
+  return CommandsOf(launcher).save_stopped(launcher, {name, *server}).status();
+}
+
+}  // namespace
+
+std::string BranchVolumeName(const std::string& parent, const std::string& git_name) {
+  constexpr size_t kMaxParentBytes = 20;
+  constexpr size_t kMaxReadableBytes = 48;  // the hash and a shard's number must fit too
+  std::string name = parent.substr(0, kMaxParentBytes) + "-";
+  for (const char c : git_name) {
+    if (name.size() == kMaxReadableBytes) break;
+    if (absl::ascii_isalnum(c)) {
+      name += absl::ascii_tolower(c);
+    } else if (!name.ends_with('-')) {
+      name += '-';
+    }
+  }
+  if (!name.ends_with('-')) name += '-';
+  return name + absl::BytesToHexString(Sha256Of(parent + "/" + git_name).substr(0, 5));
+}
+
+absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequest& request) {
+  const std::string& parent = request.clone.volume();
+  const std::string& name = request.clone.name();
+  BranchPlan plan;
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  RETURN_IF_ERROR(engine->Find(parent).status());
+  // In this order: a server without a volume is then no part of a concurrent clone.
+  ASSIGN_OR_RETURN(plan.server, IfFound(FindServerSpec(launcher, name)));
+  ASSIGN_OR_RETURN(plan.existing, IfFound(engine->Find(name)));
+  RETURN_IF_ERROR(CheckBranchSettings(launcher, request));
+  if (!plan.existing) {
+    if (!request.reset || request.if_missing || plan.server) return plan;
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {"there is no volume " + name + " to reset", "", "add --if-missing"});
+  }
+  if (!request.if_missing && !request.reset)
+    return absl::AlreadyExistsError("volume " + name + " exists already");
+  if (ParentNameOf(launcher, *plan.existing) != parent) {
+    return control::Refused({absl::StrCat("volume ", name, " is not a clone of ", parent), "",
+                             "choose another name, or let --branch derive one"});
+  }
+  if (request.reset) {
+    RETURN_IF_ERROR(CheckMayReset(launcher, name));
+  } else if (request.expire_ms > 0 && plan.existing->policy.parent.empty()) {
+    return control::Refused({"volume " + name + " cannot expire",
+                             "an older release made it, and recorded none of its clones",
+                             "add --reset"});
+  }
+  return plan;
+}
+
+absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, const BranchRequest& request) {
+  const std::string& name = request.clone.name();
+  const absl::Status raced = absl::AbortedError("another command has changed volume " + name);
+  ASSIGN_OR_RETURN(const BranchPlan plan, PlanBranch(launcher, request));
+  Branch branch{.was_reset = request.reset && (plan.existing || plan.server),
+                .was_serving = plan.existing && plan.server && !plan.server->stopped};
+  if (branch.was_reset) {
+    RETURN_IF_ERROR(DropForReset(launcher, name, plan));
+  } else if (plan.server && !plan.existing) {
+    RETURN_IF_ERROR(CommandsOf(launcher).forget(launcher, name));
+  }
+  if (branch.was_reset || !plan.existing) {
+    const auto made = CloneVolume(launcher, request.clone);
+    if (absl::IsAlreadyExists(made.status()) && (request.if_missing || request.reset)) return raced;
+    ASSIGN_OR_RETURN(branch.made, made);
+  }
+  RETURN_IF_ERROR(SettleBranchServer(launcher, request, branch.was_reset));
+  const int64_t old_expire_ms = plan.existing ? plan.existing->policy.expire_ms : 0;
+  if (!request.expire_ms && old_expire_ms == 0) return branch;
+  const auto volume = control::FindVolume(launcher.cluster(), name);
+  const auto set = [&](compute::VolumePolicy& policy) {
+    policy.expire_ms = request.expire_ms.value_or(old_expire_ms);
+  };
+  const absl::Status changed =
+      volume.ok() ? control::ChangeVolumePolicy(launcher.cluster(), *volume, set) : volume.status();
+  RETURN_IF_ERROR(absl::IsNotFound(changed) ? raced : changed);
+  return branch;
+}
+
+absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVolumeRequest& branch,
+                                          const EndpointChange& endpoint) {
+  ASSIGN_OR_RETURN(const control::ServerSpec own, FindServerSpec(launcher, branch.name()));
+  ServerRequest request{.engine = own.engine, .volume = branch.name(), .endpoint = endpoint};
+  if (own.port == 0) {
+    ASSIGN_OR_RETURN(const control::ServerSpec parent, FindServerSpec(launcher, branch.volume()));
+    const auto inherit = [](auto& setting, auto value, auto unset) {
+      if (!setting && value != unset) setting = value;
+    };
+    const control::EndpointSpec defaults;
+    EndpointChange& change = request.endpoint;
+    inherit(change.replicas, parent.endpoint.replicas, defaults.replicas);
+    inherit(change.pool, parent.endpoint.pool, defaults.pool);
+    inherit(change.pause_after_ms, parent.endpoint.pause_after_ms, defaults.pause_after_ms);
+    if (change.replicas > 0)
+      inherit(change.max_lag_ms, parent.endpoint.max_lag_ms, defaults.max_lag_ms);
+    if (change.pool.value_or(false))
+      inherit(change.pool_size, parent.endpoint.pool_size, defaults.pool_size);
+    request.cache = parent.cache;
+  }
+  PauseIfExpiring(launcher, request);
+  RETURN_IF_ERROR(CheckServerRequest(launcher, request));
+  return CommandsOf(launcher).serve(launcher, request);
+}
+
+// If the volume or its server cannot be read, the start reports that.
+void PauseIfExpiring(const Launcher& launcher, ServerRequest& request) {
+  const auto server = FindServerSpec(launcher, request.volume);
+  if (request.endpoint.pause_after_ms || !server.ok() || server->endpoint.pause_after_ms > 0)
+    return;
+  const auto volume = control::FindVolume(launcher.cluster(), request.volume);
+  if (!volume.ok() || volume->policy.expire_ms == 0) return;
+  request.endpoint.pause_after_ms =
+      std::clamp<int64_t>(volume->policy.expire_ms / 2, 1'000, 300'000);
+}
+
+}  // namespace hexad::launcher
