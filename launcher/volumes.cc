@@ -38,6 +38,23 @@ absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
   return server->spec;
 }
 
+absl::StatusOr<std::optional<control::ShardSpec>> FindGroup(const Launcher& launcher,
+                                                            const std::string& name) {
+  if (!quorum::CheckVolumeName(name + "-1").ok()) return std::nullopt;
+  const auto first = FindServerSpec(launcher, name + "-1");
+  if (first.ok() && first->shard.group == name) return first->shard;
+  // The damaged settings of another volume must not block this one.
+  if (first.ok() || absl::IsNotFound(first.status()) || absl::IsDataLoss(first.status()))
+    return std::nullopt;
+  return first.status();
+}
+
+absl::Status CheckIsNoGroup(const Launcher& launcher, const std::string& name) {
+  const auto group = FindGroup(launcher, name);
+  if (!group.ok() || !group->has_value()) return group.status();
+  return control::Refused({name + " is a group of Redis shards", "", "choose another name"});
+}
+
 std::string KnownWriterOf(const Launcher& launcher, const std::string& volume) {
   if (FindMount(launcher.dir(), volume)) return "its mount";
   const auto server = FindServerSpec(launcher, volume);
@@ -69,6 +86,7 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                            {absl::StrCat("cannot find out whether volume ", name, " exists"),
                             std::string(found.message()), control::Command({"status"})});
   }
+  if (absl::Status free = CheckIsNoGroup(launcher, name); !free.ok()) return free;
   const absl::Status created = cluster.Create(name, WithDefaultQuorum(launcher.record(), options));
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();
   if (!created.ok()) {

@@ -36,6 +36,12 @@ absl::Status UnknownVolume(const std::string& name);
 absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
                                                    const std::string& volume);
 
+// The first shard of the Redis Cluster of that name, if there is one. Its spec stands for the group.
+absl::StatusOr<std::optional<control::ShardSpec>> FindGroup(const Launcher& launcher,
+                                                            const std::string& name);
+// For a new volume, which commands would otherwise confuse with the group.
+absl::Status CheckIsNoGroup(const Launcher& launcher, const std::string& name);
+
 // The writer that this directory knows of, even if it is paused and no node hears it: "its mount",
 // "its server", kCompute or kBench, the first that applies. Empty if there is none.
 std::string KnownWriterOf(const Launcher& launcher, const std::string& volume);

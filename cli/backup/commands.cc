@@ -7,7 +7,12 @@
 #include <string>
 
 #include "cli/backup/options.h"
+#include "cli/past.h"
+#include "cli/servers/groups.h"
 #include "cli/syntax/value_options.h"
+#include "cli/target.h"
+#include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -72,6 +77,14 @@ class BackupCommand {
   BackupCommand& UrlOrVolume() {
     return Archive("ARCHIVE", "s3://BUCKET/PREFIX, a directory, or a volume whose backup runs");
   }
+  BackupCommand& Shards() {
+    app_->add_option("--shards", options_->shards,
+                     "VOLUME is a Redis Cluster with this many shards")
+        ->type_name("N")
+        ->check(CLI::Range(2, control::kMaxShards))
+        ->excludes("--series");
+    return *this;
+  }
   BackupCommand& Filters() {
     return Option("--volume", "NAME", &BackupOptions::volume, "Only this volume's series")
         .Option("--series", "ID", &BackupOptions::series, "Only this series");
@@ -86,6 +99,43 @@ class BackupCommand {
   std::shared_ptr<BackupOptions> options_ = std::make_shared<BackupOptions>();
 };
 
+// Each shard of a group has its own series.
+template <BackupCommand::Runner Run>
+absl::Status OnVolumeOrGroup(const Session& session, const BackupOptions& options) {
+  const bool names_archive = Run != RunBackupStart && !options.location.url.empty();
+  return ForVolumeOrGroup(session, names_archive ? options.location.url : options.volume,
+                          [&](const std::string& volume) {
+                            BackupOptions one = options;
+                            (names_archive ? one.location.url : one.volume) = volume;
+                            return Run(session, one);
+                          });
+}
+
+absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& options) {
+  if (options.shards == 0) return RunRestore(session, options);
+  BackupOptions one = options;
+  if (const auto target = ParseTarget(options.at, NowMicros());
+      target.ok() && options.at != "now") {
+    if (target->has_lsn())
+      return control::WrongUsage(
+          {"each shard has its own LSNs", "", "give --at a time or a snapshot"});
+    one.at = TimeText(target->time_us());  // the same for all
+  }
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;
+  ASSIGN_OR_RETURN(const control::ShardSpec group,
+                   launcher::PlanGroup(launcher, name, options.shards));
+  RETURN_IF_ERROR(ForEachShard(session, group, [&](const std::string& shard) {
+    one.volume = options.volume + shard.substr(name.size());
+    one.restore_as = shard;
+    return RunRestore(session, one);
+  }));
+  if (options.dry_run) return absl::OkStatus();
+  RETURN_IF_ERROR(launcher::CreateGroup(launcher, group));
+  session.Say("Next:  " + control::Command({"redis", name}));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void AddBackup(CLI::App& app, Session& session) {
@@ -96,7 +146,7 @@ void AddBackup(CLI::App& app, Session& session) {
   const auto add = [&](const char* name, BackupCommand::Runner runner, const char* description) {
     return BackupCommand(parent->add_subcommand(name, description), session, runner);
   };
-  add("start", RunBackupStart, "Start a volume's backup, or change its options")
+  add("start", OnVolumeOrGroup<RunBackupStart>, "Start a volume's backup, or change its options")
       .Argument("VOLUME", &O::volume, "Volume name")
       .Url()
       .Option("--every", "DURATION", &O::every, "How often to store new commits (default: 1s)")
@@ -107,23 +157,27 @@ void AddBackup(CLI::App& app, Session& session) {
       .Switch("refresh", &O::refreshes,
               "Store needed objects again before they are twice --keep old (default)",
               "Do not; only safe if the bucket has no lifecycle rule");
-  add("stop", RunBackupStop, "Store a volume's last commits and stop its backup")
+  add("stop", OnVolumeOrGroup<RunBackupStop>, "Store a volume's last commits and stop its backup")
       .Argument("VOLUME", &O::volume, "Volume name");
-  add("list", RunBackupList, "Show what an archive can restore").UrlOrVolume().Filters();
-  add("snapshot", RunBackupSnapshot, "Name a volume's current state, and keep it from expiring")
+  add("list", OnVolumeOrGroup<RunBackupList>, "Show what an archive can restore")
+      .UrlOrVolume()
+      .Filters();
+  add("snapshot", OnVolumeOrGroup<RunBackupSnapshot>,
+      "Name a volume's current state, and keep it from expiring")
       .Argument("VOLUME", &O::volume, "A volume whose backup runs")
       .Argument("NAME", &O::snapshot, "Snapshot name");
-  add("forget", RunBackupForget, "Remove a snapshot, so that its data can expire")
+  add("forget", OnVolumeOrGroup<RunBackupForget>, "Remove a snapshot, so that its data can expire")
       .UrlOrVolume()
       .Argument("NAME", &O::snapshot, "Snapshot name")
       .Filters();
-  add("verify", RunBackupVerify, "Read an archive, and compare its replayed log with its images")
+  add("verify", OnVolumeOrGroup<RunBackupVerify>,
+      "Read an archive, and compare its replayed log with its images")
       .UrlOrVolume()
       .Filters()
       .Flag("--quick", &O::quick, "Only check that no object is missing")
       .Option("--scratch-dir", "DIR", &O::scratch_dir,
               "For a temporary copy of the volume (default: $TMPDIR, or /var/tmp)");
-  add("expire", RunBackupExpire, "Delete old data from an archive now")
+  add("expire", OnVolumeOrGroup<RunBackupExpire>, "Delete old data from an archive now")
       .UrlOrVolume()
       .Filters()
       .Option("--keep", "DURATION", &O::keep,
@@ -144,7 +198,7 @@ void AddRestore(CLI::App& app, Session& session) {
   using O = BackupOptions;
   BackupCommand(
       app.add_subcommand("restore", "Restore a volume from a backup, at any point in time"),
-      session, RunRestore)
+      session, RestoreVolumeOrGroup)
       .Url()
       .Argument("VOLUME", &O::volume, "The volume's name in the archive")
       .Time(
@@ -152,6 +206,7 @@ void AddRestore(CLI::App& app, Session& session) {
           "snapshot; default: the newest state")
       .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
       .Option("--series", "ID", &O::series, "The series to use, if several cover the target")
+      .Shards()
       .Flag("--dry-run", &O::dry_run, "Show the series, the time and the size; needs no cluster");
 }
 

@@ -31,6 +31,7 @@ struct BackupOptions {
   std::optional<uint32_t> parallel;
   std::optional<bool> may_delete;
   std::optional<bool> refreshes;
+  int shards = 0;
   bool quick = false;
   bool dry_run = false;
   bool force = false;

@@ -18,6 +18,7 @@
 #include "control/time_travel.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/site_commands.h"
+#include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
@@ -196,6 +197,7 @@ class RestoreCommandRun {
     }
     session_.Say(absl::StrCat("volume ", name_, " is restored to ", StateText(at.lsn, at.time),
                               ". It has no backup yet."));
+    if (options_.shards > 0) return;
     if (original_port_ != 0 && launcher::HasServer(launcher_.dir(), name_)) {  // not on hosts
       session_.Say(absl::StrCat("Its server gets a free port. For the original's, add --port ",
                                 original_port_, " to the next command."));
@@ -235,6 +237,7 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
                              "a volume of that name could not be mounted or served",
                              RestoreCommand(renamed, options.at, options.series)});
   }
+  if (absl::Status free = launcher::CheckIsNoGroup(*launcher, name); !free.ok()) return free;
   const auto cluster = OpenBackupCluster(session);
   if (!cluster.ok()) return cluster.status();
   auto archive = ReadArchive(*named, options, Listed::kQuickly);

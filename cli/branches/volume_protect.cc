@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "cli/servers/groups.h"
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/plan_cluster.h"
@@ -41,7 +42,11 @@ void AddVolumeProtect(CLI::App& volume, Session& session) {
     command->fallthrough();
     command->add_option("NAME", *name, "Volume name")->required();
     command->callback([&session, name, protects] {
-      session.run = [&session, name, protects] { return SetProtection(session, *name, protects); };
+      session.run = [&session, name, protects] {
+        return ForVolumeOrGroup(session, *name, [&](const std::string& one) {
+          return SetProtection(session, one, protects);
+        });
+      };
     });
   }
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/groups.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
@@ -108,9 +109,12 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   const int64_t typed_us = NowMicros();
   auto target = ParseTarget(options.to, typed_us);
-  if (!target.ok()) return target.status();
+  if (!target.ok() && !IsLsnList(options.to)) return target.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, options.volume));
+  if (group)
+    return RunGroupBacktrack(session, *launcher, *group, {options.to, typed_us, options.dry_run});
   auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
   absl::Status primary = control::CheckPrimary(view->replication(), options.volume);

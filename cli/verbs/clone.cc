@@ -10,6 +10,7 @@
 #include "cli/branches/branch_flags.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/groups.h"
 #include "cli/servers/server_output.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
@@ -196,10 +197,15 @@ absl::Status RunClone(const Session& session, CloneOptions options) {
                    ParseBranchFlags(options.volume, options.name, options.branch));
   options.name = request.clone.name();
   const bool has_target = !options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now");
-  if (has_target) RETURN_IF_ERROR(ParseTarget(options.at, typed_us).status());
+  if (has_target && !IsLsnList(options.at))
+    RETURN_IF_ERROR(ParseTarget(options.at, typed_us).status());
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(const auto lock,
                    launcher::LockBranch(launcher, options.name, std::chrono::minutes(15)));
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.volume));
+  if (group)
+    return RunGroupClone(session, request.clone, options.branch,
+                         {has_target ? options.at : "now", typed_us, options.dry_run});
   if (options.branch.serve) RETURN_IF_ERROR(CheckCanServe(launcher, options));
   if (has_target) {
     ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), options.volume));

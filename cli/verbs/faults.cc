@@ -11,6 +11,7 @@
 #include "cli/faults/fault_timer.h"
 #include "cli/format.h"
 #include "cli/report.h"
+#include "cli/servers/groups.h"
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
@@ -64,6 +65,10 @@ nlohmann::ordered_json PlanJson(const Plan& plan, bool dry_run) {
 absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
                            const std::string& volume, bool dry_run) {
   const auto spec = launcher::FindServerSpec(launcher, volume);
+  if (spec.ok() && spec->shard.exists()) {
+    ASSIGN_OR_RETURN(const auto group, launcher::FindGroup(launcher, spec->shard.group));
+    if (group) RETURN_IF_ERROR(launcher::CheckGroupComplete(*group));
+  }
   if (absl::IsNotFound(spec.status())) {
     return control::WrongUsage(
         {"there is no process or server " + volume, "", control::Command({"status"})});
@@ -134,6 +139,12 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
   if (length) RETURN_IF_ERROR(CheckCanEnd(launcher->dir(), action, options.target));
   if (const auto replica = launcher::FindReplica(launcher->dir(), options.target)) {
     return RunReplicaFault(session, *launcher, action, *replica, options.dry_run);
+  }
+  ASSIGN_OR_RETURN(const auto group, launcher::FindGroup(*launcher, options.target));
+  if (group && action == Action::kRestart) {
+    return ForEachShard(session, *group, [&](const std::string& shard) {
+      return RestartServer(session, *launcher, shard, options.dry_run);
+    });
   }
   // On hosts, the other targets of a restart have been refused.
   const bool is_server = launcher->record().on_hosts() ||

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
+#include "cli/servers/groups.h"
 #include "cli/servers/programs_option.h"
 #include "cli/servers/server_output.h"
 #include "cli/verbs/verbs.h"
@@ -28,6 +29,7 @@
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/site_commands.h"
+#include "launcher/volumes.h"
 #include "process/cache_flags.h"
 #include "process/status_macros.h"
 
@@ -44,6 +46,7 @@ struct ServerOptions {
   std::string switch_to;
   std::string program_dir;
   std::string upgrade;
+  int shards = 0;  // 0: not given
   bool use_reserve = false;
   process::CacheSettings cache;
   EndpointFlags endpoint;
@@ -138,7 +141,11 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (absl::Status meant = CheckIsNoCommand(*launcher, engine.name, volume); !meant.ok()) {
     return meant;
   }
-  if (options.stop) return RunStop(session, *launcher, engine.name, volume);
+  if (options.stop)
+    return ForVolumeOrGroup(
+        session, volume,
+        std::bind_front(RunStop, std::cref(session), std::ref(*launcher), engine.name));
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, volume));
   if (absl::Status may = control::CheckPrimary(launcher->cluster(), volume); !may.ok()) return may;
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
@@ -151,6 +158,8 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
   if (!options.upgrade.empty())
     return RunMajorUpgrade(session, *launcher, request, options.upgrade);
+  if (engine.name == "redis" && (group || options.shards > 0))
+    return RunGroupServer(session, *launcher, request, options.shards);
   ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
   PrintRunningServer(session, server);
@@ -186,7 +195,14 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                        "Convert the data to this major version; a backtrack undoes that")
           ->type_name("VERSION")
           ->excludes("--stop", "--switch-to");
-  if (engine.name == "redis") upgrade->group("");
+  if (engine.name == "redis") {
+    upgrade->group("");
+    verb->add_option("--shards", options->shards,
+                     "Create a Redis Cluster on the volumes VOLUME-1 to VOLUME-N")
+        ->type_name("N")
+        ->check(CLI::Range(2, control::kMaxShards))
+        ->excludes("--stop", "--switch-to");
+  }
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,
                          "Page caches, saved for later starts; a change restarts the server");

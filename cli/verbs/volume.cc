@@ -11,6 +11,7 @@
 #include "cli/branches/volume_protect.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/groups.h"
 #include "cli/status/volume_space.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
@@ -91,6 +92,7 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   if (!launcher.ok()) return launcher.status();
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
+  if (auto free = launcher::CheckIsNoGroup(*launcher, options.name); !free.ok()) return free;
   if (!options.quorum) *create = launcher::WithDefaultQuorum(launcher->record(), *create);
   const absl::Status created = (*cluster)->Create(options.name, *create);
   if (!created.ok()) {
@@ -247,7 +249,9 @@ void AddVolume(CLI::App& app, Session& session) {
   retain->add_flag("--force")->description("No effect; accepted for compatibility");
   retain->callback([&session, options] {
     session.run = [&session, options] {
-      return RunRetain(session, options->name, options->retain);
+      return ForVolumeOrGroup(session, options->name, [&](const std::string& name) {
+        return RunRetain(session, name, options->retain);
+      });
     };
   });
 

@@ -13,6 +13,7 @@
 #include "cli/format.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/stop.h"
+#include "cli/servers/groups.h"
 #include "control/base/explain.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
@@ -70,7 +71,6 @@ std::optional<quorum::VolumeRole> RoleToDrop(const launcher::Launcher& launcher,
 }
 
 absl::Status RunDrop(const Session& session, const DropOptions& options) {
-  if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.name));
@@ -125,6 +125,26 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   return StopJobsOf(session, options.name, /*dry_run=*/false);
 }
 
+absl::Status RunDropByName(const Session& session, const DropOptions& options) {
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.name));
+  ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.name));
+  if (!group) return RunDrop(session, options);
+  for (int index = 1; index <= group->count; ++index) {
+    const std::string shard = group->VolumeOf(index);
+    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), shard));
+    if (options.force || options.dry_run || launcher::KnownWriterOf(launcher, shard).empty())
+      continue;
+    return control::Refused(
+        {"shard " + shard + " is open", "",
+         "to override: " + control::Command({"volume", "drop", options.name, "--force"})});
+  }
+  return ForEachShard(session, *group, [&](const std::string& shard) {
+    const absl::Status dropped = RunDrop(session, {shard, "", options.force, options.dry_run});
+    return absl::IsNotFound(dropped) ? absl::OkStatus() : dropped;  // by an interrupted attempt
+  });
+}
+
 absl::Status RunDropTimeline(const Session& session, const DropOptions& options) {
   const std::string& text = options.timeline;
   uint64_t id = 0;
@@ -162,7 +182,7 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
   drop->callback([&session, options, name, timeline] {
     if (name->empty() && timeline->empty()) throw CLI::RequiredError("NAME");
-    const auto run = name->empty() ? RunDropTimeline : RunDrop;
+    const auto run = name->empty() ? RunDropTimeline : RunDropByName;
     session.run = [&session, options, run] { return run(session, *options); };
   });
 }

@@ -121,6 +121,7 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
   const std::string& parent = request.clone.volume();
   const std::string& name = request.clone.name();
   BranchPlan plan;
+  RETURN_IF_ERROR(CheckIsNoGroup(launcher, name));
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   RETURN_IF_ERROR(engine->Find(parent).status());
   // In this order: a server without a volume is then no part of a concurrent clone.
@@ -138,6 +139,9 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
     return control::Refused({absl::StrCat("volume ", name, " is not a clone of ", parent), "",
                              "choose another name, or let --branch derive one"});
   }
+  if (plan.server && plan.server->shard.exists() && !request.own.shard.exists())
+    return control::Refused(
+        {"volume " + name + " is a shard of " + plan.server->shard.group, "", "name the group"});
   if (request.reset) {
     RETURN_IF_ERROR(CheckMayReset(launcher, name));
   } else if (request.expire_ms > 0 && plan.existing->policy.parent.empty()) {

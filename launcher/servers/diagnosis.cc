@@ -64,7 +64,10 @@ ServerCondition DiagnoseMariadb(const ServerProbe& probe, const char* schema) {
 
 ServerCondition DiagnoseRedis(const ServerProbe& probe) {
   // Redis admits this like any write, but an empty value neither creates nor changes the key.
-  const std::string response = probe.Exchange("SETRANGE hexad:doctor 0 \"\"\r\n");
+  std::string response = probe.Exchange("SETRANGE hexad:doctor 0 \"\"\r\n");
+  for (int tag = 0; tag < 500 && (response.starts_with("-MOVED") || response.starts_with("-ASK"));
+       ++tag)  // another shard's key
+    response = probe.Exchange(absl::StrCat("SETRANGE hexad:doctor{", tag, "} 0 \"\"\r\n"));
   if (response.starts_with("-OOM")) return ServerCondition::kNoMemory;
   if (response.starts_with("-NOREPLICAS")) return ServerCondition::kNoStandby;
   if (response.starts_with("-MISCONF")) return ServerCondition::kCannotPersist;

@@ -74,6 +74,18 @@ absl::Status CheckInternalPortFree(const SavedServer& server) {
                           "move it: " + control::Command({server.spec.engine, server.volume})});
 }
 
+ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shard) {
+  ShardPlace place{shard.index, shard.count, shard.group_id, shard.bus_port};
+  for (int index = 1; index <= shard.count; ++index) {
+    const control::ServerSpec peer =
+        LoadServer(dir, shard.VolumeOf(index)).value_or(SavedServer()).spec;
+    place.addresses.push_back(
+        peer.shard.bus_port == 0 ? "-"
+                                 : absl::StrCat("127.0.0.1:", peer.port, "@", peer.shard.bus_port));
+  }
+  return place;
+}
+
 absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
   const auto found = EngineOf(server);
   if (!found.ok()) return found.status();
@@ -87,6 +99,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
   serving.init_scripts = scripts.All();
+  serving.shard = LocalShardPlace(dir, server.spec.shard);
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
   absl::StatusOr<std::string> folder = std::string(kServerFolder);
   if (serving.user.empty()) folder = MountFolder(dir, server.volume);

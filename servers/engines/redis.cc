@@ -136,7 +136,7 @@ Engine Redis() {
                    {"save", "", "the append-only file makes snapshots redundant"}},
       .line = RedisLine,
       .parse = ParseRedisOptions,
-      .script = absl::StrCat(kRedisScript, kRedisReplicaScript),
+      .script = absl::StrCat(kRedisScript, kRedisReplicaScript, kRedisShardScript),
       .hello = "PING\r\n",
       .understand = UnderstandRedis,
       .connect = [](int port) { return absl::StrCat("redis-cli -p ", port); },

@@ -20,6 +20,7 @@ extern const char kMariadbScript[];
 extern const char kMysqlScript[];
 extern const char kRedisScript[];
 extern const char kRedisReplicaScript[];
+extern const char kRedisShardScript[];
 
 extern const char kStepsScript[];
 

@@ -15,6 +15,7 @@
 #include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/access_dir.h"
+#include "servers/engines/bus_credentials.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/pool_access.h"
 #include "servers/engines/scripts.h"
@@ -76,6 +77,13 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("clone_names", clone_names);
   assign("clone_settings", clone_settings);
   assign("replicas", serving.replicas ? absl::StrCat(*serving.replicas) : "");
+  const ShardPlace& shard = serving.shard;
+  assign("shard", shard.index == 0 ? "" : absl::StrCat(shard.index));
+  assign("shard_count", absl::StrCat(shard.count));
+  assign("group_id", absl::StrCat(absl::Hex(shard.group_id, absl::kZeroPad16)));
+  assign("bus_port", absl::StrCat(shard.bus_port));
+  assign("shard_host", shard.host);
+  assign("shard_addresses", absl::StrJoin(shard.addresses, " "));
   const ReplicaSource source = serving.replica.value_or(ReplicaSource());
   assign("primary_host", source.host);
   assign("primary_port", serving.replica ? absl::StrCat(source.port) : "");
@@ -95,7 +103,15 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
   if (!password.ok()) return password.status();
   const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
   if (!token.ok()) return token.status();
-  return absl::StrCat("access=", kAccessPath, "\nsupervisor=", kSupervisorAccount,
+  BusCredentials bus;
+  if (serving.shard.index != 0) {
+    ASSIGN_OR_RETURN(const std::string authorities,
+                     process::ReadFile(serving.secrets_dir + "/ca.crt"));
+    ASSIGN_OR_RETURN(bus, DeriveBusCredentials(*password, serving.shard.group_id, authorities));
+  }
+  return absl::StrCat("access=", kAccessPath, "\nbus_identity=", control::Quoted(bus.identity),
+                      "\nbus_trust=", control::Quoted(bus.trust),
+                      "\nsupervisor=", kSupervisorAccount,
                       "\nauthority=", control::Quoted(serving.secrets_dir + "/ca.crt"),
                       "\npassword_hash=", control::Quoted(engine.hash_password(*password)),
                       "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");

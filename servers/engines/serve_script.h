@@ -47,6 +47,16 @@ struct ReplicaSource {
   std::string settings = {};  // for Redis: lines of its configuration
 };
 
+// As in control::ShardSpec.
+struct ShardPlace {
+  int index = 0;  // 0: the server is no shard
+  int count = 0;
+  uint64_t group_id = 0;
+  int bus_port = 0;
+  std::string host = {};                    // to announce to clients
+  std::vector<std::string> addresses = {};  // IP:PORT@BUS_PORT of each shard; "-" if it is unknown
+};
+
 struct Serving {
   std::string volume;
   // The server runs as this user; empty: as whoever runs the script, who then is not root.
@@ -69,6 +79,7 @@ struct Serving {
   std::string upgrade_version = {};            // as in control::UpgradeSpec
   uint64_t upgrade_lsn = 0;
   std::vector<std::string> init_scripts = {};  // SQL that must have run on the data, in this order
+  ShardPlace shard = {};
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

@@ -27,15 +27,6 @@ absl::StatusOr<LogPosition> RedisPosition(RedisSession::Info& info) {
   return absl::AbortedError("INFO has no replication offset");
 }
 
-PrimaryAccess WithRedisPassword(const ReplicationOptions& options) {
-  PrimaryAccess access = options.primary;
-  if (!access.password.empty()) return access;
-  for (const ServerOption& option : FindEngine("redis")->parse(options.server_options)) {
-    if (option.name == "requirepass") access.password = option.words.back();
-  }
-  return access;
-}
-
 // Without those that name the primary's files, addresses and peers, and those that we replace.
 std::string RedisReplicaOptions(const std::vector<std::string>& words) {
   static const std::set<std::string> kLeftOut = {"include", "aclfile", "requirepass", "save"};
@@ -139,6 +130,15 @@ class RedisReplication final : public Replication {
 };
 
 }  // namespace
+
+PrimaryAccess WithRedisPassword(const ReplicationOptions& options) {
+  PrimaryAccess access = options.primary;
+  if (!access.password.empty()) return access;
+  for (const ServerOption& option : FindEngine("redis")->parse(options.server_options)) {
+    if (option.name == "requirepass") access.password = option.words.back();
+  }
+  return access;
+}
 
 std::unique_ptr<Replication> ReplicateRedis(ReplicationOptions options) {
   return std::make_unique<RedisReplication>(std::move(options));

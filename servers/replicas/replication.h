@@ -67,6 +67,9 @@ class Replication {
 std::unique_ptr<Replication> ReplicatePostgres(ReplicationOptions options);
 std::unique_ptr<Replication> ReplicateRedis(ReplicationOptions options);
 
+// `options.primary`, with the password of the option requirepass unless it has one.
+PrimaryAccess WithRedisPassword(const ReplicationOptions& options);
+
 // Drops the slots of a PostgreSQL's replicas above `count`, which may have been unable to do so.
 absl::Status DropSurplusSlots(const PrimaryAccess& primary, int count);
 

@@ -14,7 +14,10 @@ namespace hexad::launcher {
 absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir, const SavedServer& clone) {
   ASSIGN_OR_RETURN(const std::string shared, ReadServerPassword(dir.folder()));
   ASSIGN_OR_RETURN(const std::string authority, process::ReadFile(dir.folder() + "/ca.crt"));
-  const std::string password = ClonePassword(shared, clone.volume, clone.spec.clone_id) + "\n";
+  const control::ShardSpec& shard = clone.spec.shard;
+  const std::string password =
+      ClonePassword(shared, shard.exists() ? shard.group : clone.volume, clone.spec.clone_id) +
+      "\n";
   std::string pgpass;
   for (const int port : clone.spec.PublicPorts())
     absl::StrAppend(&pgpass, "*:", port, ":*:postgres:", password);

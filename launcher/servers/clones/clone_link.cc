@@ -41,7 +41,8 @@ absl::StatusOr<CloneLink> CloneLink::Open(const CandidateOptions& options) {
 absl::Status CloneLink::Reload() {
   ASSIGN_OR_RETURN(policy_, control::LoadClonePolicy(options_.topology));
   ASSIGN_OR_RETURN(const std::string shared, ReadServerPassword(options_.secrets_dir));
-  const std::string own = ClonePassword(shared, options_.volume, clone_id_);
+  const std::string own =
+      ClonePassword(shared, group_.empty() ? options_.volume : group_, clone_id_);
   const std::string path = secrets_dir() + "/password";
   if (process::ReadFile(path).value_or("") == own) return absl::OkStatus();
   return process::WriteFileAtomically(path, own, {.mode = 0600, .sync = false});
@@ -51,7 +52,10 @@ absl::Status CloneLink::Admit(control::ServerSpec& spec, bool has_mount) {
   constexpr control::Millis kReloadInterval{2'000};
   constexpr control::Millis kLastReportTime{1'000};  // so that a waiting command sees it idle
   const control::Millis now = MonotonicMillis();
-  if (clone_id_ == 0) clone_id_ = spec.clone_id;
+  if (clone_id_ == 0) {
+    clone_id_ = spec.clone_id;
+    group_ = spec.shard.group;
+  }
   if (now >= reload_at_ && clone_id_ != 0) {
     reload_at_ = now + kReloadInterval;
     reloaded_ = Reload();

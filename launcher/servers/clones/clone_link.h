@@ -47,6 +47,7 @@ class CloneLink {
 
   CandidateOptions options_;
   control::ClonePolicy policy_;
+  std::string group_;      // shards share a password
   uint64_t clone_id_ = 0;  // the first that it saw; a new volume of the name gets a new candidate
   absl::Status reloaded_;
   control::Millis reload_at_{};

@@ -46,7 +46,10 @@ int InstalledBundleSerial(const std::string& cluster_file) {
 }  // namespace
 
 HostCheck::HostCheck(CandidateOptions options, const control::Connections& nodes)
-    : options_(std::move(options)), peers_(nodes, options_.volume), thread_([this] { Run(); }) {
+    : options_(std::move(options)),
+      peers_(nodes, options_.volume),
+      shard_peers_(nodes),
+      thread_([this] { Run(); }) {
   peers_.SetInterval(control::Millis(3'000));
 }
 
@@ -125,6 +128,9 @@ HostCheck::Result HostCheck::Examine(const Subject& subject) {
   const control::Candidate* active = control::ActiveCandidateOf(peers);
   if (subject.server != 0) {
     ExamineServer(*engine, subject, result);
+    const absl::Status told = shard_peers_.Step(subject.spec.shard, subject.report.epoch,
+                                                ServingOnHost(options_), peers_.callers());
+    if (!told.ok()) result.notice = "it may not reach all shards: " + control::StoryOf(told).what;
   } else if (active != nullptr && active->generation == subject.spec.generation &&
              active->fitness && active->fitness->needs) {
     needs_ = *active->fitness->needs;

@@ -16,6 +16,7 @@
 #include "control/servers/candidate_watch.h"
 #include "launcher/machine/process.h"
 #include "launcher/servers/hosts/candidate_options.h"
+#include "launcher/servers/shards/peer_addresses.h"
 #include "process/cond_var.h"
 #include "servers/engines/engine.h"
 
@@ -56,6 +57,7 @@ class HostCheck {
 
   const CandidateOptions options_;
   control::CandidateWatch peers_;
+  PeerAddresses shard_peers_;  // only for Examine
 
   // Only for Examine. The needs outlast a pause of the server, but not a change of its settings.
   control::ServerNeeds needs_;

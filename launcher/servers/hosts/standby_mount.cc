@@ -78,6 +78,14 @@ MountFiles MountFilesOf(const CandidateOptions& options) {
   return {.log = options.state_dir + "/server.log", .epoch = options.state_dir + "/epoch"};
 }
 
+Serving ServingOnHost(const CandidateOptions& options) {
+  return {.volume = options.volume,
+          .user = {},
+          .temporary = options.state_dir + "/server-tmp",
+          .recipe_dir = options.state_dir + "/recipe",
+          .secrets_dir = options.secrets_dir};
+}
+
 // A register names no path.
 process::CacheSettings CacheOnHost(const CandidateOptions& options,
                                    const control::ServerSpec& spec) {
@@ -104,13 +112,10 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   const auto found = EngineOf({.volume = options.volume, .spec = spec});
   if (!found.ok()) return found.status();
   const Engine& engine = **found;
-  Serving serving;
+  Serving serving = ServingOnHost(options);
   ASSIGN_OR_RETURN(serving.program_dirs, ProgramDirsOnHost(options, engine.name));
   RETURN_IF_ERROR(CheckInstalled(engine, serving.program_dirs));
-  serving.volume = options.volume;
   serving.user = ServerUser(engine);
-  serving.temporary = options.state_dir + "/server-tmp";
-  serving.recipe_dir = options.state_dir + "/recipe";
   serving.port = spec.server_port();
   serving.has_pool = spec.endpoint.pool;
   serving.has_public_endpoint = spec.endpoint.exists();
@@ -120,7 +125,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.upgrade_lsn = spec.upgrade.lsn;
   ASSIGN_OR_RETURN(const auto scripts, control::ReadInitScripts(nodes, options.volume, spec));
   serving.init_scripts = scripts.All();
-  serving.secrets_dir = options.secrets_dir;
+  serving.shard = {spec.shard.index, spec.shard.count, spec.shard.group_id, spec.shard.bus_port,
+                   options.advertise};
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
   MountFiles files = MountFilesOf(options);
   std::error_code error;

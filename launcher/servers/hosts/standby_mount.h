@@ -24,6 +24,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
 // Whether the mount has acquired the volume and its lease, now or earlier.
 bool HasTakenOver(const ServerProcess& run);
 
+// Only its volume and directories.
+Serving ServingOnHost(const CandidateOptions& options);
 // From the bundle, never from a register.
 absl::StatusOr<std::vector<std::string>> ProgramDirsOnHost(const CandidateOptions& options,
                                                            const std::string& engine);

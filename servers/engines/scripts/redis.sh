@@ -31,6 +31,7 @@ load_config() {
   config=$defaults
   [ ! -e data/redis.conf ] || config=$(as_user cat data/redis.conf)
   config=$(printf '%s\n' "$config" | name_lines)
+  if [ -n "$shard" ] || [ -f shard ]; then drop_shard_settings; fi
 }
 save_config() {
   store redis.conf "$(printf '%s\n' "$config" | cut -f 2-)"
@@ -352,6 +353,11 @@ serve() {
   # By default, each new replica would wait for 5 s.
   if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
     set -- --repl-diskless-sync-delay 0
+  fi
+  if [ -n "$shard" ]; then
+    prepare_shard
+    # shellcheck disable=SC2086 # one argument per word
+    set -- "$@" $shard_options
   fi
   if [ -n "$access" ]; then
     serve_with_tls "$@"

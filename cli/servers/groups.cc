@@ -1,0 +1,215 @@
+#include "cli/servers/groups.h"
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "cli/past.h"
+#include "cli/servers/server_output.h"
+#include "cli/target.h"
+#include "control/volume_policy.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/volumes.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+using control::ShardSpec;
+
+absl::Status RefuseEndpointOfShards() {
+  return control::WrongUsage(
+      {"shards cannot pause, expire or have replicas",
+       "nothing would wake a paused shard, and each restarts on its own volume",
+       "omit that option"});
+}
+
+absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
+                                             const ShardSpec& group, const GroupTarget& target) {
+  const std::vector<std::string> lsns = absl::StrSplit(target.text, '/');
+  std::optional<v1::Target> at;  // one time for all, by one measurement of the clocks
+  launcher::Lsns found;
+  // A mount tells the nodes of its last commit within 15 ms, and that of an idle shard may be missing.
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  for (int index = 1; index <= group.count; ++index) {
+    const bool is_list = IsLsnList(target.text) && std::ssize(lsns) == group.count;
+    const std::string& text = lsns.at(is_list ? index - 1 : 0);
+    ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), group.VolumeOf(index)));
+    if (is_list || !at) {
+      ASSIGN_OR_RETURN(at, ParseTargetAt(view, text, target.typed_us));
+    }
+    if (at->has_lsn() != is_list) {
+      return control::WrongUsage(
+          {absl::StrCat(group.group, " has ", group.count, " shards, each with its own LSNs"), "",
+           "give a time, or one LSN for each, separated by slashes"});
+    }
+    if (const absl::Status possible = CheckTarget(view, *at, text, PastOf::kBranches);
+        !possible.ok()) {
+      return control::Failed(
+          possible.code(),
+          {absl::StrCat("shard ", group.VolumeOf(index), " has no state at ", text),
+           std::string(possible.message()), control::Command({"history", group.VolumeOf(index)})});
+    }
+    found.push_back(at->lsn());
+    if (is_list) continue;
+    ASSIGN_OR_RETURN(const v1::LocateAnswer commits, view.Locate(*at));
+    found.back() = commits.before().lsn();
+  }
+  return found;
+}
+
+absl::Status StartGroup(const Session& session, launcher::Launcher& launcher,
+                        const std::string& name) {
+  return RunGroupServer(session, launcher, {.engine = "redis", .volume = name}, 0);
+}
+
+bool IsGroupStopped(const launcher::Launcher& launcher, const ShardSpec& group) {
+  return FindServerSpec(launcher, group.VolumeOf(1)).value_or(control::ServerSpec()).stopped;
+}
+
+// An unfinished clone is checked shard by shard.
+absl::Status CheckExistingGroup(const launcher::Launcher& launcher, const ShardSpec& parent,
+                                const ShardSpec& clone, const BranchFlags& flags) {
+  if (!clone.clone_at.empty() && clone.count == parent.count) return absl::OkStatus();
+  if (!flags.if_missing && !flags.reset) return launcher::CheckIsNoGroup(launcher, clone.group);
+  ASSIGN_OR_RETURN(const auto first, control::FindVolume(launcher.cluster(), clone.VolumeOf(1)));
+  if (clone.count == parent.count && first.policy.parent == parent.VolumeOf(1))
+    return absl::OkStatus();
+  return control::Refused(
+      {clone.group + " is not a clone of " + parent.group, "", "choose another name"});
+}
+
+}  // namespace
+
+absl::Status ForEachShard(const Session& session, const ShardSpec& group,
+                          const VolumeCommand& command) {
+  std::vector<nlohmann::ordered_json> shards(group.count);
+  for (int index = group.count; index >= 1; --index) {
+    RETURN_IF_ERROR(command(group.VolumeOf(index)));
+    shards[index - 1] = session.Take();
+  }
+  if (session.json) session.Print({{"group", group.group}, {"shards", shards}});
+  return absl::OkStatus();
+}
+
+absl::Status ForVolumeOrGroup(const Session& session, const std::string& name,
+                              const VolumeCommand& command) {
+  const auto launcher = session.OpenCluster();
+  // The command reports these itself, or needs no cluster.
+  if (!launcher.ok() || !launcher::CheckVolumeName(name).ok()) return command(name);
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, name));
+  return group ? ForEachShard(session, *group, command) : command(name);
+}
+
+absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher,
+                            const launcher::ServerRequest& request, int count) {
+  if (request.endpoint.replicas > 0 || request.endpoint.pause_after_ms > 0)
+    return RefuseEndpointOfShards();
+  if (request.port > UINT16_MAX - control::kMaxShards)
+    return control::WrongUsage({"--port is too high", "the other shards get the next ports", ""});
+  ASSIGN_OR_RETURN(auto group, launcher::FindGroup(launcher, request.volume));
+  if (!group) {
+    if (count == 0) return launcher::UnknownVolume(request.volume);
+    ASSIGN_OR_RETURN(group, launcher::PlanGroup(launcher, request.volume, count));
+    RETURN_IF_ERROR(launcher::CreateGroup(launcher, *group));
+  } else if (count != 0 && count != group->count) {
+    return control::Refused({absl::StrCat(group->group, " has ", group->count, " shards"),
+                             "their number cannot change", "omit --shards"});
+  }
+  ASSIGN_OR_RETURN(const auto shards, launcher::ServeGroup(launcher, *group, request));
+  const std::string connect = shards.front().connect + " -c";
+  std::vector<nlohmann::ordered_json> objects;
+  for (const launcher::RunningServer& shard : shards) {
+    objects.push_back(RunningServerJson(shard));
+    if (!shard.summary.empty())
+      session.Say(absl::StrCat(shard.volume, " at ", shard.address, ": ", shard.summary));
+  }
+  session.Say("Connect:  " + connect);
+  if (!session.json) return absl::OkStatus();
+  PrintRunningServer(session, shards.front());
+  session.Add("volume", group->group);
+  session.Add("connect", connect);
+  session.Add("shards", objects);
+  return absl::OkStatus();
+}
+
+bool IsLsnList(const std::string& text) {
+  return text.find('/') != std::string::npos &&
+         text.find_first_not_of("0123456789/") == std::string::npos;
+}
+
+absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launcher,
+                               const ShardSpec& group, const GroupTarget& target) {
+  if (!group.clone_at.empty()) return launcher::CheckGroupComplete(group);
+  const bool resumes = !group.backtrack_to.empty();
+  launcher::Lsns lsns = group.backtrack_to;
+  if (resumes && !IsLsnList(target.text)) {
+    session.Say("finishing the interrupted backtrack, to its own target instead of " + target.text);
+  } else {
+    ASSIGN_OR_RETURN(lsns, LocateInGroup(launcher, group, target));
+  }
+  if (session.json)
+    session.Print({{"volume", group.group},
+                   {"lsns", lsns},
+                   {"resumed", resumes},
+                   {"dry_run", target.dry_run}});
+  if (target.dry_run) {
+    session.Say(
+        absl::StrCat("would backtrack ", group.group, " to the LSNs ", absl::StrJoin(lsns, "/")));
+    return absl::OkStatus();
+  }
+  const bool restarts = resumes || !IsGroupStopped(launcher, group);
+  ASSIGN_OR_RETURN(const launcher::Lsns undo, launcher::BacktrackGroup(launcher, group, lsns));
+  if (!resumes) {  // otherwise some are those of the first attempt's result
+    session.Say("Undo:  " +
+                control::Command({"backtrack", group.group, "--to", absl::StrJoin(undo, "/")}));
+    if (session.json) session.Add("undo", absl::StrJoin(undo, "/"));
+  }
+  if (restarts) return StartGroup(session, launcher, group.group);
+  session.Say("Next:  " + control::Command({"redis", group.group}));
+  return absl::OkStatus();
+}
+
+absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest& names,
+                           const BranchFlags& flags, const GroupTarget& target) {
+  if (flags.endpoint.any() || !flags.expire.empty()) return RefuseEndpointOfShards();
+  if (!flags.init_sql.empty())
+    return control::WrongUsage({"Redis runs no SQL", "", "omit --init-sql"});
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  ASSIGN_OR_RETURN(const auto parent, launcher::FindGroup(launcher, names.volume()));
+  ASSIGN_OR_RETURN(const auto existing, launcher::FindGroup(launcher, names.name()));
+  if (!parent || (!existing && flags.reset && !flags.if_missing))
+    return launcher::UnknownVolume(parent ? names.name() : names.volume());
+  RETURN_IF_ERROR(launcher::CheckGroupComplete(*parent));
+  if (existing) RETURN_IF_ERROR(CheckExistingGroup(launcher, *parent, *existing, flags));
+  ASSIGN_OR_RETURN(
+      ShardSpec clone,
+      existing ? *existing : launcher::PlanGroup(launcher, names.name(), parent->count));
+  const bool serves = flags.serve || (flags.reset && !IsGroupStopped(launcher, clone));
+  if (!existing || flags.reset) {
+    ASSIGN_OR_RETURN(clone.clone_at, LocateInGroup(launcher, *parent, target));
+  }
+  if (clone.clone_at.empty()) {
+    session.Say(absl::StrCat(clone.group, " is already a clone of ", parent->group));
+  } else {
+    RETURN_IF_ERROR(launcher::CloneGroup(launcher, *parent, clone, target.dry_run));
+    session.Say(absl::StrCat(clone.group, target.dry_run ? " would be" : "", " cloned from ",
+                             parent->group, " at the LSNs ", absl::StrJoin(clone.clone_at, "/")));
+  }
+  if (session.json)
+    session.Print({{"name", clone.group},
+                   {"parent", parent->group},
+                   {"created", !existing},
+                   {"reset", existing && flags.reset},
+                   {"dry_run", target.dry_run}});
+  if (target.dry_run) return absl::OkStatus();
+  if (serves) return StartGroup(session, launcher, clone.group);
+  session.Say("Next:  " + control::Command({"redis", clone.group}));
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,174 @@
+#include "launcher/servers/shards/shard_group.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "control/upgrade.h"
+#include "control/volume_policy.h"
+#include "launcher/hosts/plan_hosts.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/servers/shards/slot_check.h"
+#include "launcher/volumes.h"
+#include "process/status_macros.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::ShardSpec;
+
+ShardSpec MemberOf(const ShardSpec& group, int index) {
+  if (index == 1) return group;
+  return {.group = group.group, .group_id = group.group_id, .index = index, .count = group.count};
+}
+
+// This also marks its server as stopped.
+absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard) {
+  SavedServer server{.volume = shard.VolumeOf(shard.index)};
+  const auto known = FindServerSpec(launcher, server.volume);
+  if (!absl::IsNotFound(known.status())) {
+    ASSIGN_OR_RETURN(server.spec, known);
+    if (server.spec.engine != "redis")
+      return control::Refused({"volume " + server.volume + " holds data of " + server.spec.engine,
+                               "", "omit --shards"});
+  }
+  server.spec.engine = "redis";
+  server.spec.shard = shard;
+  return CommandsOf(launcher).save_stopped(launcher, server).status();
+}
+
+BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int index) {
+  BranchRequest request{
+      .clone = {}, .if_missing = true, .reset = true, .own = {.shard = MemberOf(clone, index)}};
+  request.clone.set_volume(parent.VolumeOf(index));
+  request.clone.set_name(clone.VolumeOf(index));
+  request.clone.mutable_target()->set_lsn(clone.clone_at.at(index - 1));
+  return request;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<ShardSpec>> FindWholeGroup(const Launcher& launcher,
+                                                        const std::string& name) {
+  if (const size_t dash = name.rfind('-'); dash != std::string::npos) {
+    ASSIGN_OR_RETURN(const auto group, FindGroup(launcher, name.substr(0, dash)));
+    for (int index = 1; group && index <= group->count; ++index) {
+      if (group->VolumeOf(index) != name) continue;
+      return control::Refused({absl::StrCat("volume ", name, " is one shard of ", group->group),
+                               "alone, it would disagree with the others about keys and slots",
+                               "give the command the name " + group->group});
+    }
+  }
+  return FindGroup(launcher, name);
+}
+
+absl::Status CheckGroupComplete(const ShardSpec& group) {
+  if (!group.clone_at.empty())
+    return control::Refused(
+        {"the clone " + group.group + " is unfinished", "", "repeat hexad clone"});
+  if (group.backtrack_to.empty()) return absl::OkStatus();
+  return control::Refused({"a backtrack of " + group.group + " is unfinished",
+                           "only some shards may have gone back",
+                           control::Command({"backtrack", group.group, "--to",
+                                             absl::StrJoin(group.backtrack_to, "/")})});
+}
+
+absl::StatusOr<ShardSpec> PlanGroup(const Launcher& launcher, const std::string& name, int count) {
+  const ShardSpec group{.group = name, .group_id = RandomId(), .index = 1, .count = count};
+  RETURN_IF_ERROR(CheckVolumeName(group.VolumeOf(count)));
+  if (std::ranges::count(AllProcesses(launcher.record()), name) > 0)
+    return control::Refused(
+        {"a process of this cluster is called " + name, "", "choose another name"});
+  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--shards"));
+  const Deployment& hosts = launcher.record().deployment;
+  if (launcher.record().on_hosts() &&
+      std::ranges::count(hosts.servers, "redis", &HostedServer::engine) == 0) {
+    return control::Refused(
+        {"the hosts' bundles do not permit Redis", "",
+         control::Command({"init", "--serve", "redis"}) + ", and join each host"});
+  }
+  for (int index = 0; index <= count; ++index) {
+    const std::string volume = index == 0 ? name : group.VolumeOf(index);
+    const absl::Status found = control::FindVolume(launcher.cluster(), volume).status();
+    if (absl::IsNotFound(found)) continue;
+    RETURN_IF_ERROR(found);
+    return control::Refused({"volume " + volume + " exists",
+                             "a new group needs its own name, and those of its shards",
+                             "choose another name, or drop that volume"});
+  }
+  return group;
+}
+
+absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  compute::CreateOptions pages;
+  pages.page_size = kServerPageSize;
+  for (int index = group.count; index >= 1; --index) {
+    RETURN_IF_ERROR(EnsureVolume(launcher, *engine, group.VolumeOf(index), pages));
+    RETURN_IF_ERROR(SaveShard(launcher, MemberOf(group, index)));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const ShardSpec& group,
+                                                      const ServerRequest& request) {
+  RETURN_IF_ERROR(CheckGroupComplete(group));
+  // After an interrupted drop, a start would create an empty volume.
+  RETURN_IF_ERROR(control::FindVolume(launcher.cluster(), group.VolumeOf(group.count)).status());
+  std::vector<RunningServer> shards;
+  for (int index = 1; index <= group.count; ++index) {
+    ServerRequest one = request;
+    one.volume = group.VolumeOf(index);
+    if (one.port) *one.port += index - 1;
+    ASSIGN_OR_RETURN(shards.emplace_back(), CommandsOf(launcher).serve(launcher, one));
+  }
+  RETURN_IF_ERROR(AwaitSlots(launcher, shards));
+  return shards;
+}
+
+absl::Status StopGroup(Launcher& launcher, const ShardSpec& group) {
+  absl::Status all;
+  for (int index = 1; index <= group.count; ++index) {
+    const absl::Status stopped =
+        CommandsOf(launcher).stop(launcher, "redis", group.VolumeOf(index));
+    if (!absl::IsNotFound(stopped)) all.Update(stopped);
+  }
+  return all;
+}
+
+absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const Lsns& targets) {
+  for (int index = 1; index <= group.count; ++index)
+    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), group.VolumeOf(index)));
+  group.backtrack_to = targets;
+  RETURN_IF_ERROR(SaveShard(launcher, group));
+  RETURN_IF_ERROR(StopGroup(launcher, group));
+  Lsns undo;
+  for (int index = 1; index <= group.count; ++index) {
+    v1::Target target;
+    target.set_lsn(targets.at(index - 1));
+    ASSIGN_OR_RETURN(const BacktrackResult went,
+                     CommandsOf(launcher).backtrack(launcher, group.VolumeOf(index), target));
+    undo.push_back(went.volume.newest_left() > 0 ? went.volume.newest_left() : target.lsn());
+    launcher.options().say(
+        absl::StrCat("volume ", group.VolumeOf(index), " backtracked to LSN ", target.lsn()));
+  }
+  group.backtrack_to.clear();
+  RETURN_IF_ERROR(SaveShard(launcher, group));
+  return undo;
+}
+
+absl::Status CloneGroup(Launcher& launcher, const ShardSpec& parent, const ShardSpec& clone,
+                        bool dry_run) {
+  for (int index = 1; index <= clone.count; ++index)
+    RETURN_IF_ERROR(PlanBranch(launcher, ShardClone(parent, clone, index)).status());
+  if (dry_run) return absl::OkStatus();
+  RETURN_IF_ERROR(SaveShard(launcher, clone));
+  RETURN_IF_ERROR(StopGroup(launcher, clone));
+  for (int index = 1; index <= clone.count; ++index)
+    RETURN_IF_ERROR(EnsureBranch(launcher, ShardClone(parent, clone, index)).status());
+  return SaveShard(
+      launcher,
+      {.group = clone.group, .group_id = clone.group_id, .index = 1, .count = clone.count});
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,42 @@
+// The commands for a Redis Cluster whose shards are volumes, at any site (docs/guides/shards.md).
+// A group is the spec of its first shard (FindGroup), which is created last and dropped last.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "launcher/servers/branches.h"
+
+namespace hexad::launcher {
+
+using Lsns = std::vector<uint64_t>;  // one for each shard
+
+// FindGroup, which also refuses a single shard.
+absl::StatusOr<std::optional<control::ShardSpec>> FindWholeGroup(const Launcher& launcher,
+                                                                 const std::string& name);
+// Refuses to start a shard during an unfinished backtrack or clone.
+absl::Status CheckGroupComplete(const control::ShardSpec& group);
+
+// Checks the names and the cluster's level, and changes nothing.
+absl::StatusOr<control::ShardSpec> PlanGroup(const Launcher& launcher, const std::string& name,
+                                             int count);
+// Creates the volumes that no restore has created. The servers are stopped.
+absl::Status CreateGroup(Launcher& launcher, const control::ShardSpec& group);
+
+// Applies the request to each shard, and returns once they know each other. A port is the first of a row.
+absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher,
+                                                      const control::ShardSpec& group,
+                                                      const ServerRequest& request);
+absl::Status StopGroup(Launcher& launcher, const control::ShardSpec& group);
+
+// These record their LSNs first, so that they can be repeated, and leave the servers stopped.
+// A backtrack returns the LSNs that undo it.
+absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, control::ShardSpec group,
+                                    const Lsns& targets);
+// Replaces any data of `clone`, which has the LSNs. With `dry_run`, it only refuses what it would refuse otherwise.
+absl::Status CloneGroup(Launcher& launcher, const control::ShardSpec& parent,
+                        const control::ShardSpec& clone, bool dry_run);
+
+}  // namespace hexad::launcher

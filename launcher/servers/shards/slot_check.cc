@@ -1,0 +1,99 @@
+#include "launcher/servers/shards/slot_check.h"
+
+#include <filesystem>
+#include <set>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "launcher/machine/ports.h"
+#include "process/status_macros.h"
+#include "servers/engines/secret_store.h"
+#include "servers/engines/server_secrets.h"
+#include "servers/replicas/redis_session.h"
+
+namespace hexad::launcher {
+namespace {
+
+absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard) {
+  PrimaryAccess access{.host = ParseAddress(shard.address).value_or(HostPort()).BareHost(),
+                       .port = shard.spec.port};
+  if (!shard.password_file.empty()) {
+    const std::string files = std::filesystem::path(shard.password_file).parent_path();
+    ASSIGN_OR_RETURN(access.password, ReadServerPassword(files));
+    access.authority = files + "/ca.crt";
+    return access;
+  }
+  ASSIGN_OR_RETURN(const auto options, SecretStore(dir.secrets_folder(), shard.volume)
+                                           .Reveal(*FindEngine("redis"), shard.spec.options));
+  return WithRedisPassword({.volume = shard.volume, .primary = access, .server_options = options});
+}
+
+struct SlotView {
+  std::set<std::string> ranges;  // each with its owner
+  bool has_moving_slot = false;
+};
+
+absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
+  // Columns of CLUSTER NODES.
+  constexpr size_t kFlags = 2;
+  constexpr size_t kLink = 7;
+  ASSIGN_OR_RETURN(const auto info, shard.Call({"CLUSTER", "INFO"}));
+  if (!absl::StrContains(absl::StrJoin(info, ""), "cluster_state:ok"))
+    return absl::UnavailableError("its cluster is down");
+  ASSIGN_OR_RETURN(const auto nodes, shard.Call({"CLUSTER", "NODES"}));
+  SlotView view;
+  for (const absl::string_view line : absl::StrSplit(absl::StrJoin(nodes, ""), '\n')) {
+    const std::vector<std::string> row = absl::StrSplit(line, ' ');
+    for (size_t i = kLink + 1; i < row.size(); ++i) {
+      if (row[kLink] != "connected" || absl::StrContains(row[kFlags], "fail"))
+        return absl::UnavailableError("it does not reach the shard at " + row[1]);
+      if (row[i].starts_with('[')) {
+        view.has_moving_slot = true;
+      } else {
+        view.ranges.insert(row[0] + " " + row[i]);
+      }
+    }
+  }
+  return view;
+}
+
+}  // namespace
+
+absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServer>& shards) {
+  const std::string& group = shards.front().spec.shard.group;
+  std::set<std::set<std::string>> tables;
+  bool has_moving_slot = false;
+  for (const RunningServer& shard : shards) {
+    ASSIGN_OR_RETURN(const PrimaryAccess access, AccessToShard(launcher.dir(), shard));
+    RedisSession session(access);
+    absl::StatusOr<SlotView> view;
+    const absl::Status waited = control::WaitUntil(
+        {shard.volume, control::Millis(60'000), "", launcher.options().interrupted},
+        [&]() -> absl::StatusOr<bool> {
+          view = ReadSlots(session);
+          return view.ok() || absl::IsUnauthenticated(view.status());
+        });
+    if (!waited.ok())
+      return control::Failed(
+          waited.code(), {absl::StrCat("shard ", shard.volume, " runs, but has not joined ", group),
+                          std::string(view.status().message()), control::Command({"doctor"})});
+    if (!view.ok()) {
+      launcher.options().say(absl::StrCat("warning: the slots of ", shard.volume,
+                                          " are not checked: ", view.status().message()));
+      continue;
+    }
+    tables.insert(view->ranges);
+    has_moving_slot |= view->has_moving_slot;
+  }
+  if (has_moving_slot || tables.size() > 1) {
+    launcher.options().say(absl::StrCat(
+        "warning: a resharding of ", group, " is unfinished. Unless it still runs:  ",
+        shards.front().connect, " --cluster fix ", shards.front().address, " --cluster-replace"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::launcher
