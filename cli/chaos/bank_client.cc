@@ -2,6 +2,8 @@
 
 #include <mysql.h>
 
+#include <array>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -161,10 +163,11 @@ class MariadbBankClient : public SqlBankClient {
 // A script is Redis's transaction. Each ledger is a bitmap.
 class RedisBankClient : public BankClient {
  public:
-  RedisBankClient(int port, std::chrono::seconds timeout) : session_({.port = port}, timeout) {}
+  RedisBankClient(int port, std::chrono::seconds timeout, std::string hash_tag = "")
+      : session_({.port = port}, timeout), hash_tag_(std::move(hash_tag)) {}
 
   absl::Status CreateAccounts() override {
-    return session_.Call({"HSET", "accounts", "0", "0"}).status();
+    return session_.Call({"HSET", hash_tag_ + "accounts", "0", "0"}).status();
   }
 
   absl::Status Commit(const Transfer& transfer) override {
@@ -189,12 +192,48 @@ class RedisBankClient : public BankClient {
 
  private:
   absl::StatusOr<Row> Evaluate(const std::string& arguments, int teller, const char* script) {
-    Row words = {"EVAL", script, "2", "accounts", absl::StrCat("ledger:", teller)};
+    Row words = {"EVAL", script, "2", hash_tag_ + "accounts",
+                 absl::StrCat(hash_tag_, "ledger:", teller)};
     for (const absl::string_view word : absl::StrSplit(arguments, ' ')) words.emplace_back(word);
     return session_.Call(words);
   }
 
   launcher::RedisSession session_;
+  const std::string hash_tag_;  // selects a shard
+};
+
+// A transaction cannot span shards, so each has its own accounts. A ledger's entries go to each in turn.
+class ShardedBankClient : public BankClient {
+ public:
+  ShardedBankClient(const std::vector<int>& ports, std::chrono::seconds timeout) {
+    constexpr std::array kTags = {"{b}", "{c}", "{a}"};  // slots 3300, 7365 and 15495
+    for (const int port : ports) shards_.emplace_back(port, timeout, kTags.at(shards_.size()));
+  }
+
+  absl::Status CreateAccounts() override {
+    for (RedisBankClient& shard : shards_) RETURN_IF_ERROR(shard.CreateAccounts());
+    return absl::OkStatus();
+  }
+
+  // It stays with a shard that fails, so that the run notices one that never returns.
+  absl::Status Commit(const Transfer& transfer) override {
+    RETURN_IF_ERROR(shards_[next_].Commit(transfer));
+    next_ = (next_ + 1) % shards_.size();
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<Audit> Read(const Entries& entries) override {
+    Audit all;
+    for (RedisBankClient& shard : shards_) {
+      ASSIGN_OR_RETURN(const Audit one, shard.Read(entries));
+      all = {all.sum + one.sum, all.weighted_sum + one.weighted_sum, all.entries + one.entries};
+    }
+    return all;
+  }
+
+ private:
+  std::deque<RedisBankClient> shards_;
+  size_t next_ = 0;
 };
 
 }  // namespace
@@ -209,7 +248,9 @@ std::unique_ptr<BankClient> MakeBankClient(const Database& database, ConnectTo r
   const std::vector<int> ports = is_primary ? database.ports : std::vector{database.replica_port};
   if (database.kind == WorkloadKind::kRedis)
     return std::make_unique<RedisBankClient>(ports[0], timeout);
-  if (database.kind == WorkloadKind::kMariadb)
+  if (database.kind == WorkloadKind::kShards)
+    return std::make_unique<ShardedBankClient>(ports, timeout);
+  if (IsMysqlFamily(database.kind))
     return std::make_unique<MariadbBankClient>(ports[0], "chaos", timeout);
   std::vector<std::string> urls;
   urls.reserve(ports.size());

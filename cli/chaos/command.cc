@@ -21,6 +21,7 @@
 #include "cli/chaos/random_episodes.h"
 #include "cli/chaos/report.h"
 #include "cli/chaos/run.h"
+#include "cli/servers/programs_option.h"
 #include "cli/syntax/value_options.h"
 #include "control/base/explain.h"
 #include "process/status_macros.h"
@@ -41,6 +42,7 @@ struct ChaosFlags {
   std::string save;
   std::string html;
   std::string command;
+  std::string program_dir;
   std::vector<std::string> server_options;
   bool read_replica = false;
   bool power_cuts = false;
@@ -65,13 +67,16 @@ absl::Status CheckFlags(const ChaosFlags& flags, WorkloadKind workload) {
                                 "choose another file: --html FILE"});
   }
   if (!flags.server_options.empty() && !HasServer(workload)) {
-    return refuse("the option " + flags.server_options[0], "postgres, mariadb or redis");
+    return refuse("the option " + flags.server_options[0],
+                  "postgres, mariadb, mysql, redis or shards");
   }
+  if (!flags.program_dir.empty() && !HasServer(workload))
+    return refuse("--bin", "with a database server");
   if (!flags.command.empty() && workload == WorkloadKind::kPages) {
-    return refuse("--run", "postgres, mariadb, redis or sql");
+    return refuse("--run", "postgres, mariadb, mysql, redis, shards or sql");
   }
-  if (flags.read_replica &&
-      (workload == WorkloadKind::kPages || workload == WorkloadKind::kMariadb)) {
+  if (flags.read_replica && (workload == WorkloadKind::kPages ||
+                             workload == WorkloadKind::kShards || IsMysqlFamily(workload))) {
     return refuse("--read-replica", "postgres, redis or sql");
   }
   return absl::OkStatus();
@@ -102,6 +107,7 @@ std::string UnusedName(const std::string& stem, const char* extension) {
 
 std::string ReplayCommand(const ChaosFlags& flags, const std::string& file) {
   std::string command = "hexad chaos --scenario " + control::Quoted(file);
+  if (!flags.program_dir.empty()) command += " --bin " + control::Quoted(flags.program_dir);
   if (flags.read_replica) command += " --read-replica";
   if (!flags.command.empty()) command += " --run " + control::Quoted(flags.command);
   if (!flags.server_options.empty()) command += " --";
@@ -142,6 +148,7 @@ absl::StatusOr<chaos::RunOptions> PlanRun(ChaosFlags& flags) {
       .cluster_dir = chaos::ClusterIn(flags.inside),
       .workload = scenario.workload,
       .server_options = flags.server_options,
+      .program_dir = flags.program_dir,
       .command = flags.command,
       .read_replica = flags.read_replica,
       .power_cuts = flags.power_cuts || std::ranges::any_of(scenario.episodes, HasPowerCut)};
@@ -233,11 +240,12 @@ void AddChaos(CLI::App& app, Session& session, const RunVerbIn& run_verb) {
   verb->add_option("SERVER_OPTIONS", flags->server_options,
                    "Options of the database server, after --");
   verb->add_option("--workload", flags->workload,
-                   "pages (default), sql, postgres, mariadb or redis")
+                   "pages (default), sql, postgres, mariadb, mysql, redis or shards")
       ->type_name("NAME")
       ->check([](const std::string& name) {
-        return chaos::WorkloadNamed(name) ? ""
-                                          : "it must be pages, sql, postgres, mariadb or redis";
+        return chaos::WorkloadNamed(name)
+                   ? ""
+                   : "it must be pages, sql, postgres, mariadb, mysql, redis or shards";
       });
   CLI::Option* seconds = AddSecondsOption(*verb, "--seconds", flags->seconds, {1, 7 * 86'400},
                                           "How long to start new faults");
@@ -257,6 +265,7 @@ void AddChaos(CLI::App& app, Session& session, const RunVerbIn& run_verb) {
   verb->add_flag("--read-replica", flags->read_replica,
                  "Read from a replica, which shows stale reads")
       ->excludes(command);
+  AddProgramsOption(*verb, flags->program_dir);
   verb->add_flag("--power-cuts", flags->power_cuts, "Also cut the nodes' power; needs root");
   verb->add_option("--html", flags->html, "Also write the report to this HTML file")
       ->check(WhyNotReplaceable);

@@ -19,8 +19,8 @@ constexpr control::Millis kTimeToFinish{20'000};  // after the last fault
 std::vector<std::string> ClientEnvironment(const Database& database) {
   const int port = database.ports.front();
   const std::string url = database.Url(port);
-  if (database.kind == WorkloadKind::kRedis) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};
-  if (database.kind == WorkloadKind::kMariadb) {
+  if (IsRedis(database.kind)) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};
+  if (IsMysqlFamily(database.kind)) {
     return {"DATABASE_URL=" + url, "MYSQL_HOST=127.0.0.1", absl::StrCat("MYSQL_TCP_PORT=", port)};
   }
   return {"DATABASE_URL=" + url, "PGHOST=127.0.0.1", absl::StrCat("PGPORT=", port),

@@ -1,13 +1,17 @@
 #include "cli/chaos/database.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "cli/chaos/bank_client.h"
+#include "cli/chaos/run.h"
 #include "cli/chaos/workload.h"
 #include "cli/interrupt.h"
 #include "cli/verify/verification.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/servers.h"
+#include "launcher/servers/shards/shard_group.h"
 #include "process/status_macros.h"
 #include "servers/engines/engine.h"
 
@@ -20,21 +24,21 @@ int PortOf(const std::string& address) {
 
 }  // namespace
 
-std::string Database::volume() const {
-  if (HasServer(kind)) return NameOf(kind);
-  return kind == WorkloadKind::kSql ? "main" : "bench";
+std::vector<std::string> Database::volumes() const {
+  if (kind == WorkloadKind::kShards) return {"shards-1", "shards-2", "shards-3"};
+  if (HasServer(kind)) return {NameOf(kind)};
+  return {kind == WorkloadKind::kSql ? "main" : "bench"};
 }
 
 std::string Database::Url(int port) const {
   const std::string address = absl::StrCat("127.0.0.1:", port);
-  if (kind == WorkloadKind::kRedis) return "redis://" + address;
-  if (kind == WorkloadKind::kMariadb) return "mysql://root@" + address + "/chaos";
+  if (IsRedis(kind)) return "redis://" + address;
+  if (IsMysqlFamily(kind)) return "mysql://root@" + address + "/chaos";
   return absl::StrCat("postgresql://postgres@", address, "/", volume());
 }
 
-absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, WorkloadKind kind,
-                                       const std::vector<std::string>& server_options,
-                                       bool with_replica) {
+absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOptions& options) {
+  const WorkloadKind kind = options.workload;
   Database database{.kind = kind};
   if (!HasServer(kind)) {
     for (const launcher::ComputeRecord& compute : launcher.record().Computes()) {
@@ -43,13 +47,25 @@ absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, WorkloadKin
     database.replica_port = PortOf(launcher.record().reader_sql);
     return database;
   }
-  launcher::ServerRequest request{.engine = NameOf(kind), .volume = database.volume()};
-  request.options.set = server_options;
-  if (with_replica) request.endpoint.replicas = 1;
+  launcher::ServerRequest request{.engine = IsRedis(kind) ? "redis" : NameOf(kind),
+                                  .volume = database.volume()};
+  request.options.set = options.server_options;
+  request.program_dir = options.program_dir;
+  RETURN_IF_ERROR(launcher::CheckServerRequest(launcher, request));
+  if (kind == WorkloadKind::kShards) {
+    ASSIGN_OR_RETURN(
+        const auto group,
+        launcher::PlanGroup(launcher, NameOf(kind), static_cast<int>(database.volumes().size())));
+    RETURN_IF_ERROR(launcher::CreateGroup(launcher, group));
+    ASSIGN_OR_RETURN(const auto shards, launcher::ServeGroup(launcher, group, request));
+    for (const launcher::RunningServer& shard : shards) database.ports.push_back(shard.spec.port);
+    return database;
+  }
+  if (options.read_replica) request.endpoint.replicas = 1;
   ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   database.ports = {server.spec.port};
-  if (with_replica) database.replica_port = server.spec.endpoint.reader_port;
-  if (kind == WorkloadKind::kMariadb) RETURN_IF_ERROR(CreateMariadbDatabase(server.spec.port));
+  if (options.read_replica) database.replica_port = server.spec.endpoint.reader_port;
+  if (IsMysqlFamily(kind)) RETURN_IF_ERROR(CreateMariadbDatabase(server.spec.port));
   return database;
 }
 
@@ -62,14 +78,15 @@ std::string WhyNotHealthy(const control::ClusterPicture& cluster, const Database
     const control::UnhealthyCopy& copy = cluster.unhealthy.front();
     return absl::StrCat(copy.node, "'s copy of ", copy.volume, " is ", control::NameOf(copy.state));
   }
-  for (const control::VolumePicture& volume : cluster.volumes) {
-    if (volume.name != database.volume()) continue;
-    if (!HasServer(database.kind)) return "";
-    const control::ServerStatus& server = volume.server_status;
+  for (const std::string& name : database.volumes()) {
+    const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
+    if (volume == cluster.volumes.end()) return "no node reports volume " + name;
+    if (!HasServer(database.kind)) continue;
+    const control::ServerStatus& server = volume->server_status;
     if (server.state != "up") return "the server is " + server.state;
-    return server.supervisors.size() == cluster.computes.size() ? "" : "a supervisor is missing";
+    if (server.supervisors.size() != cluster.computes.size()) return "a supervisor is missing";
   }
-  return "no node reports volume " + database.volume();
+  return "";
 }
 
 absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& database,
@@ -82,11 +99,13 @@ absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& datab
           {"damaged_data", engine->title + "'s own check failed: " + checked.text});
     }
   }
-  ASSIGN_OR_RETURN(const cli::Verification copies,
-                   cli::Verify(launcher, {.volume = database.volume(), .ack_log = ""},
-                               {.interrupted = cli::Interrupted}));
-  if (const absl::Status equal = cli::VerdictOf(copies); !equal.ok()) {
-    check.violations.push_back({"damaged_data", std::string(equal.message())});
+  for (const std::string& volume : database.volumes()) {
+    ASSIGN_OR_RETURN(const cli::Verification copies,
+                     cli::Verify(launcher, {.volume = volume, .ack_log = ""},
+                                 {.interrupted = cli::Interrupted}));
+    if (const absl::Status equal = cli::VerdictOf(copies); !equal.ok()) {
+      check.violations.push_back({"damaged_data", std::string(equal.message())});
+    }
   }
   return absl::OkStatus();
 }

@@ -13,21 +13,21 @@
 namespace hexad::chaos {
 
 struct Check;
+struct RunOptions;
 
 // Where clients find it.
 struct Database {
   WorkloadKind kind = WorkloadKind::kSql;
-  std::vector<int> ports = {};  // on 127.0.0.1; one of them leads to the writer
+  std::vector<int> ports = {};  // on 127.0.0.1; one leads to the writer, or each to a shard
   int replica_port = 0;         // 0: there is no replica
 
-  std::string volume() const;
+  std::vector<std::string> volumes() const;
+  std::string volume() const { return volumes().front(); }  // whose writer the faults hit
   std::string Url(int port) const;
 };
 
 // Starts the workload's server, if it has one.
-absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, WorkloadKind kind,
-                                       const std::vector<std::string>& server_options,
-                                       bool with_replica);
+absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOptions& options);
 
 // Empty if every node and copy is healthy, and the server is up and has its standby.
 std::string WhyNotHealthy(const control::ClusterPicture& cluster, const Database& database);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "cli/chaos/database.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
 #include "control/base/wait.h"
@@ -77,7 +78,7 @@ Injector::Writer Injector::FindWriter() const {
   const launcher::ClusterDir& dir = launcher_.dir();
   Writer writer{.name = launcher::kBench, .endpoint = ""};
   if (workload_ == WorkloadKind::kSql) writer.name = launcher_.client().Writer().id;
-  if (HasServer(workload_)) writer.name = NameOf(workload_);
+  if (HasServer(workload_)) writer.name = Database{workload_}.volume();
   writer.endpoint = launcher::EndpointOf(dir, writer.name);
   if (dir.StateOf(writer.name) != launcher::ProcessState::kDown) {
     writer.pid = dir.Remembered(writer.name).value_or(launcher::ProcessIdentity()).pid;

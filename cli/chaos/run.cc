@@ -92,8 +92,7 @@ absl::Status ChaosRun::StartCluster() {
   }
   injector_ = std::make_unique<Injector>(*launcher_, options_.workload, options_.run_subcommand,
                                          disks_.get());
-  ASSIGN_OR_RETURN(database_, StartDatabase(*launcher_, options_.workload, options_.server_options,
-                                            options_.read_replica));
+  ASSIGN_OR_RETURN(database_, StartDatabase(*launcher_, options_));
   return absl::OkStatus();
 }
 

@@ -28,6 +28,7 @@ struct RunOptions {
   std::string cluster_dir;  // it must not hold a cluster yet
   WorkloadKind workload = WorkloadKind::kPages;
   std::vector<std::string> server_options = {};
+  std::string program_dir = {};
   std::string command = {};  // runs instead of the workload's own clients
   bool read_replica = false;
   bool power_cuts = false;

@@ -19,8 +19,8 @@ using process::QuoteInput;
 using Words = std::vector<std::string>;
 
 constexpr size_t kMaxFaultsPerEpisode = 8;
-constexpr std::array<const char*, 5> kWorkloadNames = {"pages", "sql", "postgres", "mariadb",
-                                                       "redis"};
+constexpr std::array<const char*, 7> kWorkloadNames = {"pages", "sql",   "postgres", "mariadb",
+                                                       "redis", "mysql", "shards"};
 
 enum class Targets : uint8_t { kDisks, kLinks, kProcesses };
 
@@ -118,7 +118,7 @@ absl::StatusOr<Fault> ParseFault(Words words, WorkloadKind workload) {
     return Invalid(first, " has no link to itself");
   }
   if (fault.action == "disk corrupt" && !HasServer(workload)) {
-    return Invalid("disk corrupt needs the bulk data of postgres, mariadb or redis");
+    return Invalid("disk corrupt needs the bulk data of a database server");
   }
   RETURN_IF_ERROR(CheckOptions(fault, *action, workload));
   return fault;

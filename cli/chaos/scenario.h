@@ -32,9 +32,15 @@ inline constexpr char kSupervisor[] = "supervisor";  // the one that runs it
 inline constexpr char kPowerCut[] = "power-cut";  // the nodes lose all that they have not synced
 inline constexpr char kSwapDisk[] = "swap-disk";  // they run on empty disks, and get the old back
 
-enum class WorkloadKind : uint8_t { kPages, kSql, kPostgres, kMariadb, kRedis };
+enum class WorkloadKind : uint8_t { kPages, kSql, kPostgres, kMariadb, kRedis, kMysql, kShards };
 std::string NameOf(WorkloadKind kind);
 std::optional<WorkloadKind> WorkloadNamed(std::string_view name);
+inline bool IsMysqlFamily(WorkloadKind kind) {
+  return kind == WorkloadKind::kMariadb || kind == WorkloadKind::kMysql;
+}
+inline bool IsRedis(WorkloadKind kind) {
+  return kind == WorkloadKind::kRedis || kind == WorkloadKind::kShards;
+}
 inline bool HasServer(WorkloadKind kind) { return kind > WorkloadKind::kSql; }
 
 struct Fault {
