@@ -230,6 +230,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
     command.insert(command.end(), {"--metrics", absl::StrCat("127.0.0.1:", spec.metrics_port)});
   }
   if (spec.hidden) command.emplace_back("--private");
+  if (spec.syncs_on_close) command.emplace_back("--sync-on-close");
   if (spec.pauses_syncs) command.emplace_back("--pause-syncs");
   if (spec.use_reserve) command.emplace_back("--use-reserve");
   launcher.record().cache.With(spec.cache).OrInDirectory(dir.folder()).AppendFlagsTo(command);

@@ -38,6 +38,7 @@ struct MountSpec {
   int metrics_port = 0;               // 0: any free one
   bool use_reserve = false;           // of the nodes' disks
   process::CacheSettings cache = {};  // overrides the cluster's
+  bool syncs_on_close = false;        // Redis acknowledges a slot's move without an fsync
 };
 
 struct Mount {

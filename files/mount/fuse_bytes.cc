@@ -116,8 +116,9 @@ void Sync(fuse_req_t request, fuse_ino_t file, int data_only, fuse_file_info*) {
 }
 
 // Each close(), that of a process which ends as well: its write() calls have returned.
-void Close(fuse_req_t request, fuse_ino_t, fuse_file_info*) {
+void Close(fuse_req_t request, fuse_ino_t file, fuse_file_info* info) {
   Asked(request);
+  if (ContextOf(request).syncs_on_close) return Sync(request, file, /*data_only=*/1, info);
   fuse_reply_err(request, 0);
 }
 

@@ -159,6 +159,7 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   fuse_lowlevel_ops operations = FuseOperations();
   if (!place.absolute_links) RefuseAbsoluteLinks(operations);
   auto* context = new FuseContext(files);
+  context->syncs_on_close = place.syncs_on_close;
   return Mount(place, {&operations, context, RequestThreads(), RequestThreads(), &context->session},
                std::move(ended));
 }

@@ -22,8 +22,9 @@ struct FusePlace {
   std::string folder;  // absolute, and empty
   std::string volume;  // as mount(8) shows it
   bool read_only = false;
-  bool absolute_links = true;  // see RefuseAbsoluteLinks
-  bool is_private = false;     // it vanishes with its mount namespace
+  bool absolute_links = true;   // see RefuseAbsoluteLinks
+  bool is_private = false;      // it vanishes with its mount namespace
+  bool syncs_on_close = false;  // close() is also an fdatasync()
 };
 
 struct FuseHandlers {

@@ -27,6 +27,7 @@ struct FuseContext {
   MountedFiles& files;
   fuse_session* session = nullptr;
   WriteOrder write_order;
+  bool syncs_on_close = false;
 };
 
 // Runs operations on behalf of a request's thread.

@@ -53,6 +53,7 @@ struct Flags {
   std::string folder;
   bool is_private = false;
   bool use_reserve = false;
+  bool syncs_on_close = false;
   std::string user;
   int stop_signal = 0;
   uint64_t most_pages = MountOptions().most_pages;
@@ -162,8 +163,8 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   }
   housekeeping.TidySoon();
   server.Attach(opened->volume, *files);
-  const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
-                        flags.serves.empty(), flags.is_private};
+  const FusePlace place{flags.folder,         flags.open.volume, flags.open.at.has_value(),
+                        flags.serves.empty(), flags.is_private,  flags.syncs_on_close};
   auto mounted = FuseMount::Mount(place, *files, [events] {
     events->unmounted = true;
     Events::Wake();
@@ -310,6 +311,7 @@ int main(int argc, char** argv) {
                "Keep writing when disk space is low, in order to delete data");
   app.add_flag("--pause-syncs", flags.open.pauses_syncs,
                "Delay fsync replies by up to 10 ms while the CPUs are saturated");
+  app.add_flag("--sync-on-close", flags.syncs_on_close, "Make each close() wait like an fsync");
   app.add_option("--as", flags.user, "User to run the command as (default: the caller)");
   app.add_flag("--force", flags.open.force, "Take over the volume, fencing its current writer");
   app.add_option("--epoch-file", flags.open.epoch_file,

@@ -113,6 +113,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   spec.use_reserve = server.spec.use_reserve;
   spec.cache = server.spec.cache;
   spec.pauses_syncs = engine.pauses_syncs;
+  spec.syncs_on_close = server.spec.shard.exists();
   spec.lineage_file = LineageFile(serving.recipe_dir);
   spec.lease = !dir.record().standbys.empty();
   return spec;
