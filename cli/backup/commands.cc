@@ -6,13 +6,10 @@
 #include <optional>
 #include <string>
 
+#include "cli/backup/groups.h"
 #include "cli/backup/options.h"
-#include "cli/past.h"
-#include "cli/servers/groups.h"
 #include "cli/syntax/value_options.h"
-#include "cli/target.h"
-#include "launcher/volumes.h"
-#include "process/status_macros.h"
+#include "control/server_register.h"
 
 namespace hexad::cli {
 namespace {
@@ -99,41 +96,9 @@ class BackupCommand {
   std::shared_ptr<BackupOptions> options_ = std::make_shared<BackupOptions>();
 };
 
-// Each shard of a group has its own series.
 template <BackupCommand::Runner Run>
 absl::Status OnVolumeOrGroup(const Session& session, const BackupOptions& options) {
-  const bool names_archive = Run != RunBackupStart && !options.location.url.empty();
-  return ForVolumeOrGroup(session, names_archive ? options.location.url : options.volume,
-                          [&](const std::string& volume) {
-                            BackupOptions one = options;
-                            (names_archive ? one.location.url : one.volume) = volume;
-                            return Run(session, one);
-                          });
-}
-
-absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& options) {
-  if (options.shards == 0) return RunRestore(session, options);
-  BackupOptions one = options;
-  if (const auto target = ParseTarget(options.at, NowMicros());
-      target.ok() && options.at != "now") {
-    if (target->has_lsn())
-      return control::WrongUsage(
-          {"each shard has its own LSNs", "", "give --at a time or a snapshot"});
-    one.at = TimeText(target->time_us());  // the same for all
-  }
-  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
-  const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;
-  ASSIGN_OR_RETURN(const control::ShardSpec group,
-                   launcher::PlanGroup(launcher, name, options.shards));
-  RETURN_IF_ERROR(ForEachShard(session, group, [&](const std::string& shard) {
-    one.volume = options.volume + shard.substr(name.size());
-    one.restore_as = shard;
-    return RunRestore(session, one);
-  }));
-  if (options.dry_run) return absl::OkStatus();
-  RETURN_IF_ERROR(launcher::CreateGroup(launcher, group));
-  session.Say("Next:  " + control::Command({"redis", name}));
-  return absl::OkStatus();
+  return ForEachSeries(session, options, Run);
 }
 
 }  // namespace
@@ -162,8 +127,7 @@ void AddBackup(CLI::App& app, Session& session) {
   add("list", OnVolumeOrGroup<RunBackupList>, "Show what an archive can restore")
       .UrlOrVolume()
       .Filters();
-  add("snapshot", OnVolumeOrGroup<RunBackupSnapshot>,
-      "Name a volume's current state, and keep it from expiring")
+  add("snapshot", SnapshotVolumeOrGroup, "Name a volume's current state, and keep it from expiring")
       .Argument("VOLUME", &O::volume, "A volume whose backup runs")
       .Argument("NAME", &O::snapshot, "Snapshot name");
   add("forget", OnVolumeOrGroup<RunBackupForget>, "Remove a snapshot, so that its data can expire")

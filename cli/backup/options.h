@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "cli/session.h"
 #include "quorum/base/instant.h"
+#include "quorum/base/types.h"
 #include "replication/store/open_archive.h"
 
 namespace hexad::cli {
@@ -32,6 +33,7 @@ struct BackupOptions {
   std::optional<bool> may_delete;
   std::optional<bool> refreshes;
   int shards = 0;
+  std::optional<Lsn> snapshot_lsn;  // default: the newest commit
   bool quick = false;
   bool dry_run = false;
   bool force = false;

@@ -56,7 +56,7 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
   const auto running = FindRunningBackup(session, options.volume);
   if (!running.ok()) return running.status();
   const backup::ArchiveLocation& location = running->job.backup()->location;
-  const auto lsn = FlushForSnapshot(*running);
+  const auto lsn = options.snapshot_lsn ? *options.snapshot_lsn : FlushForSnapshot(*running);
   if (!lsn.ok()) return lsn.status();
   const auto store = backup::OpenArchive(location);
   if (!store.ok()) return ArchiveError("cannot open " + location.url, store.status());

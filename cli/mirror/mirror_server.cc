@@ -81,7 +81,6 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
   if (!options.ok()) return options.status();
   theirs->options = *std::move(options);
   theirs->origin.clear();  // a volume of the other cluster
-  theirs->shard = {};
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(primary.jobs.cluster(), volume, *theirs));
   if (theirs->has_init_sql)

@@ -162,6 +162,12 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
   if (!local.ok()) return local.status();
   const auto source = OpenSource(session, *local, arguments);
   if (!source.ok()) return source.status();
+  const auto server = control::ServerRegister(source->jobs.cluster(), volume).Read();
+  if (server.ok() && server->shard.exists()) {
+    return control::Refused({"volume " + volume + " is a shard",
+                             "a Redis Cluster cannot be mirrored",
+                             control::Command({"backup", "start", server->shard.group, "URL"})});
+  }
   const auto primary = source->Inspect(volume);
   if (!primary.ok()) return primary.status();
   absl::Status alone = CheckNoOtherPrimary(*local, *source, *primary, arguments);

@@ -28,40 +28,6 @@ absl::Status RefuseEndpointOfShards() {
        "omit that option"});
 }
 
-absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
-                                             const ShardSpec& group, const GroupTarget& target) {
-  const std::vector<std::string> lsns = absl::StrSplit(target.text, '/');
-  std::optional<v1::Target> at;  // one time for all, by one measurement of the clocks
-  launcher::Lsns found;
-  // A mount tells the nodes of its last commit within 15 ms, and that of an idle shard may be missing.
-  std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  for (int index = 1; index <= group.count; ++index) {
-    const bool is_list = IsLsnList(target.text) && std::ssize(lsns) == group.count;
-    const std::string& text = lsns.at(is_list ? index - 1 : 0);
-    ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), group.VolumeOf(index)));
-    if (is_list || !at) {
-      ASSIGN_OR_RETURN(at, ParseTargetAt(view, text, target.typed_us));
-    }
-    if (at->has_lsn() != is_list) {
-      return control::WrongUsage(
-          {absl::StrCat(group.group, " has ", group.count, " shards, each with its own LSNs"), "",
-           "give a time, or one LSN for each, separated by slashes"});
-    }
-    if (const absl::Status possible = CheckTarget(view, *at, text, PastOf::kBranches);
-        !possible.ok()) {
-      return control::Failed(
-          possible.code(),
-          {absl::StrCat("shard ", group.VolumeOf(index), " has no state at ", text),
-           std::string(possible.message()), control::Command({"history", group.VolumeOf(index)})});
-    }
-    found.push_back(at->lsn());
-    if (is_list) continue;
-    ASSIGN_OR_RETURN(const v1::LocateAnswer commits, view.Locate(*at));
-    found.back() = commits.before().lsn();
-  }
-  return found;
-}
-
 absl::Status StartGroup(const Session& session, launcher::Launcher& launcher,
                         const std::string& name) {
   return RunGroupServer(session, launcher, {.engine = "redis", .volume = name}, 0);
@@ -102,7 +68,13 @@ absl::Status ForVolumeOrGroup(const Session& session, const std::string& name,
   // The command reports these itself, or needs no cluster.
   if (!launcher.ok() || !launcher::CheckVolumeName(name).ok()) return command(name);
   ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, name));
-  return group ? ForEachShard(session, *group, command) : command(name);
+  if (!group) return command(name);
+  absl::Status all;
+  RETURN_IF_ERROR(ForEachShard(session, *group, [&](const std::string& shard) {
+    all.Update(command(shard));
+    return absl::OkStatus();
+  }));
+  return all;
 }
 
 absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher,
@@ -140,6 +112,40 @@ absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher
 bool IsLsnList(const std::string& text) {
   return text.find('/') != std::string::npos &&
          text.find_first_not_of("0123456789/") == std::string::npos;
+}
+
+absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
+                                             const ShardSpec& group, const GroupTarget& target) {
+  const std::vector<std::string> lsns = absl::StrSplit(target.text, '/');
+  std::optional<v1::Target> at;  // one time for all, by one measurement of the clocks
+  launcher::Lsns found;
+  // A mount tells the nodes of its last commit within 15 ms, and that of an idle shard may be missing.
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  for (int index = 1; index <= group.count; ++index) {
+    const bool is_list = IsLsnList(target.text) && std::ssize(lsns) == group.count;
+    const std::string& text = lsns.at(is_list ? index - 1 : 0);
+    ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), group.VolumeOf(index)));
+    if (is_list || !at) {
+      ASSIGN_OR_RETURN(at, ParseTargetAt(view, text, target.typed_us));
+    }
+    if (at->has_lsn() != is_list) {
+      return control::WrongUsage(
+          {absl::StrCat(group.group, " has ", group.count, " shards, each with its own LSNs"), "",
+           "give a time, or one LSN for each, separated by slashes"});
+    }
+    if (const absl::Status possible = CheckTarget(view, *at, text, PastOf::kBranches);
+        !possible.ok()) {
+      return control::Failed(
+          possible.code(),
+          {absl::StrCat("shard ", group.VolumeOf(index), " has no state at ", text),
+           std::string(possible.message()), control::Command({"history", group.VolumeOf(index)})});
+    }
+    found.push_back(at->lsn());
+    if (is_list) continue;
+    ASSIGN_OR_RETURN(const v1::LocateAnswer commits, view.Locate(*at));
+    found.back() = commits.before().lsn();
+  }
+  return found;
 }
 
 absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launcher,
@@ -189,6 +195,7 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
   ASSIGN_OR_RETURN(
       ShardSpec clone,
       existing ? *existing : launcher::PlanGroup(launcher, names.name(), parent->count));
+  if (!existing) RETURN_IF_ERROR(launcher::CheckShardNamesFree(launcher, clone));
   const bool serves = flags.serve || (flags.reset && !IsGroupStopped(launcher, clone));
   if (!existing || flags.reset) {
     ASSIGN_OR_RETURN(clone.clone_at, LocateInGroup(launcher, *parent, target));

@@ -15,7 +15,7 @@ using VolumeCommand = std::function<absl::Status(const std::string& volume)>;
 // From the last shard to the first. Their JSON objects become the list `shards`.
 absl::Status ForEachShard(const Session& session, const control::ShardSpec& group,
                           const VolumeCommand& command);
-// Runs the command for an ordinary volume, or for each shard of a group. Refuses a single shard.
+// Runs the command for an ordinary volume, or for each shard of a group, even if one fails. Refuses a single shard.
 absl::Status ForVolumeOrGroup(const Session& session, const std::string& name,
                               const VolumeCommand& command);
 
@@ -30,6 +30,9 @@ struct GroupTarget {
   bool dry_run = false;
 };
 bool IsLsnList(const std::string& text);
+absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
+                                             const control::ShardSpec& group,
+                                             const GroupTarget& target);
 absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launcher,
                                const control::ShardSpec& group, const GroupTarget& target);
 absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest& names,

@@ -37,6 +37,21 @@ absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard) {
   return CommandsOf(launcher).save_stopped(launcher, server).status();
 }
 
+absl::Status CheckFreeForGroup(const Launcher& launcher, const std::string& volume) {
+  const absl::Status found = control::FindVolume(launcher.cluster(), volume).status();
+  if (absl::IsNotFound(found)) return CheckIsNoGroup(launcher, volume);
+  RETURN_IF_ERROR(found);
+  return control::Refused({"volume " + volume + " exists",
+                           "a new group needs its own name, and those of its shards",
+                           "choose another name, or drop that volume"});
+}
+
+bool IsAssembled(const Launcher& launcher, const ShardSpec& group, int index) {
+  const auto known = FindServerSpec(launcher, group.VolumeOf(index));
+  return known.ok() && known->port == 0 && known->shard.group == group.group &&
+         known->shard.count == group.count;
+}
+
 BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int index) {
   BranchRequest request{
       .clone = {}, .if_missing = true, .reset = true, .own = {.shard = MemberOf(clone, index)}};
@@ -87,33 +102,45 @@ absl::StatusOr<ShardSpec> PlanGroup(const Launcher& launcher, const std::string&
         {"the hosts' bundles do not permit Redis", "",
          control::Command({"init", "--serve", "redis"}) + ", and join each host"});
   }
-  for (int index = 0; index <= count; ++index) {
-    const std::string volume = index == 0 ? name : group.VolumeOf(index);
-    const absl::Status found = control::FindVolume(launcher.cluster(), volume).status();
-    if (absl::IsNotFound(found)) continue;
-    RETURN_IF_ERROR(found);
-    return control::Refused({"volume " + volume + " exists",
-                             "a new group needs its own name, and those of its shards",
-                             "choose another name, or drop that volume"});
-  }
+  RETURN_IF_ERROR(CheckFreeForGroup(launcher, name));
   return group;
 }
 
-absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  compute::CreateOptions pages;
-  pages.page_size = kServerPageSize;
+absl::Status CheckShardNamesFree(const Launcher& launcher, const ShardSpec& group) {
+  for (int index = 1; index <= group.count; ++index)
+    RETURN_IF_ERROR(CheckFreeForGroup(launcher, group.VolumeOf(index)));
+  return absl::OkStatus();
+}
+
+absl::Status AssembleGroup(Launcher& launcher, const ShardSpec& group,
+                           absl::FunctionRef<absl::Status(int index)> make_volume) {
   for (int index = group.count; index >= 1; --index) {
-    RETURN_IF_ERROR(EnsureVolume(launcher, *engine, group.VolumeOf(index), pages));
+    if (!IsAssembled(launcher, group, index)) RETURN_IF_ERROR(make_volume(index));
     RETURN_IF_ERROR(SaveShard(launcher, MemberOf(group, index)));
   }
   return absl::OkStatus();
 }
 
+absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  for (int index = 1; index <= group.count; ++index) {
+    const auto volume = engine->Find(group.VolumeOf(index));
+    const bool was_restored =
+        volume.ok() && volume->replication.role != quorum::VolumeRole::kPrimary;
+    if (was_restored || !IsAssembled(launcher, group, index))
+      RETURN_IF_ERROR(CheckFreeForGroup(launcher, group.VolumeOf(index)));
+  }
+  compute::CreateOptions pages;
+  pages.page_size = kServerPageSize;
+  return AssembleGroup(launcher, group, [&](int index) {
+    return EnsureVolume(launcher, *engine, group.VolumeOf(index), pages);
+  });
+}
+
 absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const ShardSpec& group,
                                                       const ServerRequest& request) {
   RETURN_IF_ERROR(CheckGroupComplete(group));
-  // After an interrupted drop, a start would create an empty volume.
+  // After an interrupted drop, the last shard is gone.
   RETURN_IF_ERROR(control::FindVolume(launcher.cluster(), group.VolumeOf(group.count)).status());
   std::vector<RunningServer> shards;
   for (int index = 1; index <= group.count; ++index) {

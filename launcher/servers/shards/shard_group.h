@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "launcher/servers/branches.h"
 
 namespace hexad::launcher {
@@ -19,10 +20,15 @@ absl::StatusOr<std::optional<control::ShardSpec>> FindWholeGroup(const Launcher&
 // Refuses to start a shard during an unfinished backtrack or clone.
 absl::Status CheckGroupComplete(const control::ShardSpec& group);
 
-// Checks the names and the cluster's level, and changes nothing.
+// Checks the name and the cluster's level, and changes nothing.
 absl::StatusOr<control::ShardSpec> PlanGroup(const Launcher& launcher, const std::string& name,
                                              int count);
-// Creates the volumes that no restore has created. The servers are stopped.
+// Refuses any volume with the name of a shard.
+absl::Status CheckShardNamesFree(const Launcher& launcher, const control::ShardSpec& group);
+// Calls `make_volume` for each shard that an interrupted attempt has not finished. The servers are stopped.
+absl::Status AssembleGroup(Launcher& launcher, const control::ShardSpec& group,
+                           absl::FunctionRef<absl::Status(int index)> make_volume);
+// With empty volumes.
 absl::Status CreateGroup(Launcher& launcher, const control::ShardSpec& group);
 
 // Applies the request to each shard, and returns once they know each other. A port is the first of a row.

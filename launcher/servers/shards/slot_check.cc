@@ -33,7 +33,7 @@ absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const Running
 
 struct SlotView {
   std::set<std::string> ranges;  // each with its owner
-  bool has_moving_slot = false;
+  bool has_moving_slot = false;  // or one without an owner
 };
 
 absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
@@ -44,7 +44,9 @@ absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
   if (!absl::StrContains(absl::StrJoin(info, ""), "cluster_state:ok"))
     return absl::UnavailableError("its cluster is down");
   ASSIGN_OR_RETURN(const auto nodes, shard.Call({"CLUSTER", "NODES"}));
-  SlotView view;
+  SlotView view{.ranges = {},
+                .has_moving_slot =
+                    !absl::StrContains(absl::StrJoin(info, ""), "cluster_slots_assigned:16384")};
   for (const absl::string_view line : absl::StrSplit(absl::StrJoin(nodes, ""), '\n')) {
     const std::vector<std::string> row = absl::StrSplit(line, ' ');
     for (size_t i = kLink + 1; i < row.size(); ++i) {

@@ -358,6 +358,8 @@ serve() {
     prepare_shard
     # shellcheck disable=SC2086 # one argument per word
     set -- "$@" $shard_options
+  elif [ -f shard ]; then
+    notice "this server has only the keys of shard $(cat shard); for the whole cluster, restore it with --shards"
   fi
   if [ -n "$access" ]; then
     serve_with_tls "$@"
