@@ -19,6 +19,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -147,7 +148,8 @@ class RestoreCommandRun {
   absl::Status AddServer(const backup::Restored& restored) {
     const auto server = control::DecodeSettings(restored.settings);
     if (!server.ok() || !server->has_value()) return server.status();
-    auto warnings = launcher::RegisterRestoredServer(launcher_, name_, **server);
+    ASSIGN_OR_RETURN(const auto init_sql, control::DecodeInitSql(restored.settings));
+    auto warnings = launcher::RegisterRestoredServer(launcher_, name_, **server, init_sql);
     if (!warnings.ok()) return warnings.status();
     engine_ = (*server)->engine;
     original_port_ = (*server)->port;

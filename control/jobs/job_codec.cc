@@ -195,6 +195,10 @@ void SettingsFields(JsonValue json, ServerSpec& server) {
   json.Field("options", server.options);
 }
 
+void InitSqlFields(JsonValue json, std::vector<std::string>& scripts) {
+  json.OmittedIf(scripts.empty(), "init_sql", scripts);
+}
+
 }  // namespace
 
 std::string EncodeJobSpec(const JobSpec& spec) { return WriteJson(spec, JobSpecFields); }
@@ -219,7 +223,17 @@ absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value) {
   return DecodeJobJson("the record of a restore", value, RestoredVolume(), RestoredVolumeFields);
 }
 
-std::string EncodeSettings(const ServerSpec& server) { return WriteJson(server, SettingsFields); }
+std::string EncodeSettings(const ServerSpec& server, std::vector<std::string> init_sql) {
+  return WriteJson(server, [&init_sql](JsonValue json, ServerSpec& spec) {
+    SettingsFields(json, spec);
+    InitSqlFields(json, init_sql);
+  });
+}
+
+absl::StatusOr<std::vector<std::string>> DecodeInitSql(std::string_view settings) {
+  return DecodeJobJson("the image's server description", settings, std::vector<std::string>(),
+                       InitSqlFields);
+}
 
 absl::StatusOr<std::optional<ServerSpec>> DecodeSettings(std::string_view settings) {
   if (settings.empty()) return std::nullopt;

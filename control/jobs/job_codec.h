@@ -22,7 +22,8 @@ std::string EncodeRestoredVolume(const RestoredVolume& restored);
 absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value);
 
 // A server's engine, port and options. Starting or stopping the server does not change them.
-std::string EncodeSettings(const ServerSpec& server);
+std::string EncodeSettings(const ServerSpec& server, std::vector<std::string> init_sql = {});
+absl::StatusOr<std::vector<std::string>> DecodeInitSql(std::string_view settings);
 // Nothing for "", which stands for a volume without a server. The result is stopped, at generation 1.
 absl::StatusOr<std::optional<ServerSpec>> DecodeSettings(std::string_view settings);
 

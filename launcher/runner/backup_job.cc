@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "control/jobs/job_codec.h"
+#include "control/servers/init_scripts.h"
 #include "launcher/runner/running_job.h"
+#include "process/status_macros.h"
 #include "replication/backup/archiver.h"
 #include "replication/backup/maintenance.h"
 #include "replication/backup/scratch_file.h"
@@ -191,8 +193,11 @@ class BackupJob final : public RunningJob {
       const SecretStore secrets(cluster_.dir()->secrets_folder(), spec_.volume);
       spec->options = secrets.Reveal(*engine, spec->options).value_or(spec->options);
     }
+    ASSIGN_OR_RETURN(const auto scripts,
+                     control::ReadInitScripts(cluster_.cluster(), spec_.volume,
+                                              spec.value_or(control::ServerSpec())));
     const absl::MutexLock lock(&settings_mutex_);
-    settings_ = spec.ok() ? control::EncodeSettings(*spec) : "";
+    settings_ = spec.ok() ? control::EncodeSettings(*spec, scripts.All()) : "";
     return absl::OkStatus();
   }
 

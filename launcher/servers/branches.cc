@@ -5,12 +5,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "compute/repair/drops.h"
 #include "control/jobs/job_registers.h"
 #include "control/servers/init_scripts.h"
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
+#include "launcher/servers/hosts/commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
@@ -71,13 +73,19 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
 // Its server's spec stays, with its ports.
 absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan) {
   if (plan.server) RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
+  if (!plan.existing) return absl::OkStatus();
   const bool is_in_compute = std::ranges::count(launcher.record().clones, name) > 0;
   if (is_in_compute) RETURN_IF_ERROR(ForgetClone(launcher, name));
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  RETURN_IF_ERROR(CheckNoUserMount(launcher.cluster(), name));
+  ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
   // The nodes may still count the writer that has just stopped.
-  const bool had_writer = is_in_compute || plan.server.has_value();
-  if (auto dropped = engine->Drop(name, had_writer); !absl::IsNotFound(dropped))
-    RETURN_IF_ERROR(dropped);
+  const bool force = is_in_compute || plan.server.has_value();
+  const absl::Status dropped = compute::DropVolume(nodes, plan.existing->timeline,
+                                                   {name, plan.existing->first_pg.pg}, force);
+  // Another machine's reset has given the name to a new volume.
+  RETURN_IF_ERROR(force && absl::IsFailedPrecondition(dropped)
+                      ? absl::AbortedError(dropped.message())
+                      : dropped);
   return process::AnnounceBacktrack(launcher.dir().backtrack_file());
 }
 
@@ -160,10 +168,15 @@ absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, const BranchRequest& req
                 .was_serving = plan.existing && plan.server && !plan.server->stopped};
   if (branch.was_reset) {
     RETURN_IF_ERROR(DropForReset(launcher, name, plan));
-  } else if (plan.server && !plan.existing) {
+  } else if (plan.server && !plan.existing &&
+             !(plan.server->stopped && plan.server->has_init_sql)) {
     RETURN_IF_ERROR(CommandsOf(launcher).forget(launcher, name));
   }
   if (branch.was_reset || !plan.existing) {
+    // The SQL is stored first, so that the volume never exists without it.
+    ASSIGN_OR_RETURN(const auto parent, IfFound(FindServerSpec(launcher, request.clone.volume())));
+    if (!request.own.init_sql.empty() || (parent && parent->has_init_sql))
+      RETURN_IF_ERROR(SettleBranchServer(launcher, request, /*has_new_data=*/true));
     const auto made = CloneVolume(launcher, request.clone);
     if (absl::IsAlreadyExists(made.status()) && (request.if_missing || request.reset)) return raced;
     ASSIGN_OR_RETURN(branch.made, made);

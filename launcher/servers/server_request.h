@@ -35,6 +35,11 @@ struct ServerRequest {
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request);
 
+// Such a spec outlives its volume during a clone or reset, so only `hexad volume drop` may forget it.
+inline bool AwaitsItsClone(const control::ServerSpec& spec) {
+  return spec.stopped && (spec.has_init_sql || spec.shard.exists());
+}
+
 // For SiteCommands::save_stopped. `spec` keeps its ports and its endpoint.
 void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec);
 

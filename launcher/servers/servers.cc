@@ -354,6 +354,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   std::map<std::string, pid_t> awaited;  // with the earlier mount
   for (const std::string& volume : volumes) {
     if (absl::IsNotFound((*cluster)->Find(volume).status())) {
+      if (AwaitsItsClone(LoadServer(launcher.dir(), volume).value_or(SavedServer()).spec)) continue;
       if (absl::Status gone = ForgetServer(launcher, volume); !gone.ok()) launcher.Add(gone);
       continue;
     }

@@ -5,9 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "control/servers/init_scripts.h"
 #include "control/upgrade.h"
+#include "control/volume_policy.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
+#include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/engines/secret_store.h"
 
@@ -52,6 +54,13 @@ const SiteCommands& CommandsOf(const Launcher& launcher) {
 absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request) {
   RETURN_IF_ERROR(CheckEndpointSupported(request.engine, request.endpoint));
   RETURN_IF_ERROR(CommandsOf(launcher).check_paths(request));
+  const auto saved = FindServerSpec(launcher, request.volume);
+  if (saved.ok() && AwaitsItsClone(*saved) &&
+      absl::IsNotFound(control::FindVolume(launcher.cluster(), request.volume).status())) {
+    return control::Refused(
+        {"the clone " + request.volume + " is unfinished", "",
+         "repeat hexad clone, or: " + control::Command({"volume", "drop", request.volume})});
+  }
   for (const auto& [is_used, what] :
        {std::pair(!request.program_dir.empty(), "--bin"),
         std::pair(request.engine == "mysql", "MySQL"),
@@ -90,8 +99,12 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
 }
 
 absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
-    Launcher& launcher, const std::string& volume, const control::ServerSpec& original) {
-  SavedServer server{.volume = volume, .spec = {.engine = original.engine}};
+    Launcher& launcher, const std::string& volume, const control::ServerSpec& original,
+    const std::vector<std::string>& init_sql) {
+  SavedServer server{.volume = volume,
+                     .spec = {.engine = original.engine, .has_init_sql = !init_sql.empty()}};
+  if (!init_sql.empty())
+    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), volume, {.inherited = init_sql}));
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   std::vector<std::string> options = original.options;
   const std::vector<std::string> lost = TakeReferences(options);

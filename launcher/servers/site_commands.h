@@ -44,6 +44,7 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
 // Likewise for a volume that was restored from a backup. Returns a warning for each option that it
 // cannot have here.
 absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
-    Launcher& launcher, const std::string& volume, const control::ServerSpec& original);
+    Launcher& launcher, const std::string& volume, const control::ServerSpec& original,
+    const std::vector<std::string>& init_sql);
 
 }  // namespace hexad::launcher

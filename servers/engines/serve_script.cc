@@ -121,7 +121,8 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
 absl::StatusOr<std::string> StoreInitScripts(const Serving& serving) {
   std::vector<std::string> names;
   for (const std::string& sql : serving.init_scripts) {
-    names.push_back("init-" + absl::BytesToHexString(Sha256Of(sql).substr(0, 16)));
+    names.push_back(absl::StrCat("init-", names.size(), "-",
+                                 absl::BytesToHexString(Sha256Of(sql).substr(0, 16))));
     RETURN_IF_ERROR(process::WriteFileAtomically(serving.recipe_dir + "/" + names.back(), sql,
                                                  {.mode = 0600, .sync = false}));
   }

@@ -149,18 +149,6 @@ absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::
   return UnclaimedMount{writer->description->directory(), writer->caller.host};
 }
 
-// Only a server is restarted after it was fenced.
-absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume) {
-  const auto found = FindUnclaimedMount(cluster, volume);
-  if (!found.ok()) return found.status();
-  const std::optional<UnclaimedMount>& mount = *found;
-  if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
-  return control::Failed(
-      absl::StatusCode::kFailedPrecondition,
-      {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
-       "a backtrack would change files while programs have them open", "unmount it there"});
-}
-
 // A paused candidate reports nothing, while its mount keeps renewing the lease.
 absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::string& volume) {
   const auto found = FindUnclaimedMount(cluster, volume);
@@ -239,6 +227,18 @@ absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
     servers.push_back(*std::move(serving));
   }
   return servers;
+}
+
+// Only a server is restarted after it was fenced.
+absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume) {
+  const auto found = FindUnclaimedMount(cluster, volume);
+  if (!found.ok()) return found.status();
+  const std::optional<UnclaimedMount>& mount = *found;
+  if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
+  return control::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
+       "its files would change while programs have them open", "unmount it there"});
 }
 
 absl::Status CheckPathsOnHosts(const ServerRequest& request) {

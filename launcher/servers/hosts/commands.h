@@ -15,6 +15,8 @@ namespace hexad::launcher {
 // should run.
 absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher);
 
+// On any machine.
+absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume);
 absl::Status CheckPathsOnHosts(const ServerRequest& request);
 // If every candidate fails to start it, the previous spec is restored.
 absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request);

@@ -68,5 +68,5 @@ run_init_scripts() {
 }
 fail_init_script() {
   refuse "its --init-sql failed: $(tail -n 1 "$recipe_dir/errors")" \
-         "correct the file, then: $(suggest clone PARENT "$volume" --reset --serve --init-sql FILE)"
+         "it may have run in part before; correct the file if needed, then: $(suggest clone PARENT "$volume" --reset --serve --init-sql FILE)"
 }
