@@ -123,8 +123,8 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
-  if (options.dry_run) return RunDry(session, *view, options, *target);
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.volume));
+  if (options.dry_run) return RunDry(session, *view, options, *target);
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -36,7 +37,7 @@ bool HasLocalClient(const ClusterDir& dir, const std::string& volume) {
   const auto server = LoadServer(dir, volume);
   if (!server.ok() || server->spec.stopped) return false;
   const auto report = endpoint::QueryEndpoint(dir.folder(), volume);
-  return !IsPaused(dir, volume) || !report || report->clients > 0 || report->is_pooling;
+  return !report || !report->is_known || report->clients > 0 || report->is_pooling;
 }
 
 // Its observations last while the cluster responds.
@@ -56,6 +57,9 @@ class BranchReaper {
   absl::Status Pass() {
     ASSIGN_OR_RETURN(std::vector<VolumeEntry> branches, engine_->List());
     if (!local_) RETURN_IF_ERROR(ForgetOrphanedClones(branches));
+    if (local_)
+      std::erase_if(unforgotten_,
+                    std::bind_front(&BranchReaper::RetryForget, this, std::ref(*local_)));
     std::erase_if(branches, [](const VolumeEntry& one) { return one.policy.expire_ms == 0; });
     std::erase_if(expiries_, [&](const auto& one) {
       return std::ranges::count(branches, one.first, &VolumeEntry::timeline) == 0;
@@ -114,8 +118,19 @@ class BranchReaper {
     RETURN_IF_ERROR(
         DropName(registers, branch.name, branch.timeline, nodes_->Random(), branch.policy));
     RunnerLog("volume " + branch.name + " has expired, and is dropped");
-    if (local_) return ForgetServer(*local_, branch.name);  // `hexad up` repeats this if needed
+    if (local_) {
+      absl::Status forgotten = ForgetServer(*local_, branch.name);
+      if (!forgotten.ok()) unforgotten_.insert(branch.name);
+      return forgotten;
+    }
     return spec.ok() ? Forget(branch.name, *spec) : absl::OkStatus();
+  }
+
+  // Returns whether that is done. `hexad up` would also do it.
+  bool RetryForget(Launcher& local, const std::string& name) const {
+    const auto lock = LockBranch(local, name, control::Millis(100));
+    const absl::Status found = lock.ok() ? engine_->Find(name).status() : lock.status();
+    return found.ok() || (absl::IsNotFound(found) && ForgetServer(local, name).ok());
   }
 
   // Unless a new branch of that name has changed the spec.
@@ -141,6 +156,7 @@ class BranchReaper {
   std::unique_ptr<compute::Cluster> engine_;
   std::shared_ptr<compute::NodeCalls> nodes_;
   std::map<TimelineId, BranchExpiry> expiries_;
+  std::set<std::string> unforgotten_;  // local servers whose volumes have expired
 };
 
 }  // namespace

@@ -322,8 +322,7 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
     if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
     auto server = LoadServer(launcher.dir(), volume);
-    if (server.ok())
-      RETURN_IF_ERROR(control::RetirePorts(launcher.cluster(), volume, server->spec));
+
     if (server.ok() && server->spec.endpoint.exists()) return CommitStop(launcher, *server);
     return BeginStop(launcher, {volume});
   });
@@ -332,8 +331,10 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   // A clean shutdown would wait for a quorum that is gone. If the signal fails, AwaitStop escalates.
   for (const Mount& mount : stop->mounts) Signal(mount.process, SIGKILL).IgnoreError();
   absl::Status done = AwaitStop(launcher, *stop);
+  const control::ServerSpec spec = LoadServer(dir, volume).value_or(SavedServer()).spec;
+  if (done.ok()) done = control::RetirePorts(launcher.cluster(), volume, spec);
   if (done.ok()) done = control::ServerRegister(launcher.cluster(), volume).Remove();
-  if (done.ok() && LoadServer(dir, volume).value_or(SavedServer()).spec.has_init_sql)
+  if (done.ok() && spec.has_init_sql)
     done = control::WriteInitScripts(launcher.cluster(), volume, {});
   if (done.ok()) done = SecretStore(dir.secrets_folder(), volume).Remove();
   if (!done.ok()) return done;

@@ -38,4 +38,19 @@ absl::Status RemoveClientFiles(const ClusterDir& dir, const std::string& volume)
   return absl::ErrnoToStatus(error.value(), "cannot delete " + path);
 }
 
+absl::Status RemoveStaleClientFiles(const ClusterDir& dir,
+                                    const std::map<std::string, control::ServerSpec>& servers) {
+  namespace fs = std::filesystem;
+  // Newer ones may be of a concurrent command.
+  const auto written_before = fs::file_time_type::clock::now() - std::chrono::hours(1);
+  std::error_code absent;
+  for (fs::directory_iterator at(dir.folder() + "/clones", absent), end; !absent && at != end;
+       at.increment(absent)) {
+    const std::string volume = at->path().filename();
+    if (!servers.contains(volume) && at->last_write_time(absent) < written_before)
+      RETURN_IF_ERROR(RemoveClientFiles(dir, volume));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace hexad::launcher

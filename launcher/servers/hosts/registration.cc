@@ -9,6 +9,7 @@
 #include "control/servers/server_wait.h"
 #include "control/upgrade.h"
 #include "launcher/hosts/plan_hosts.h"
+#include "launcher/servers/clones/client_files.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -135,6 +136,7 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   ASSIGN_OR_RETURN(ServerSpec after,
                    ChooseCandidates(launcher, *engine, {volume, before}, callers));
   ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
+  RETURN_IF_ERROR(RemoveStaleClientFiles(launcher.dir(), all));
   ClonePorts ports{policy.ports, RandomId()};
   ASSIGN_OR_RETURN(ports.retired, control::ReadRetiredPorts(cluster));
   ASSIGN_OR_RETURN(after, PlanServerOnHosts(after, request, all, ports));
