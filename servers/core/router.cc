@@ -275,6 +275,7 @@ EndpointState Router::state() const {
   state.activity = activity_;
   state.waiting = static_cast<uint32_t>(pending_.size());
   state.clients = static_cast<uint32_t>(pending_.size() + sessions_.size());
+  state.fallbacks = static_cast<uint32_t>(fallbacks_.size());
   state.draining = static_cast<uint32_t>(close_at_.size());
   for (const auto& [id, target] : sessions_) {
     if (target.index == kWriterIndex) ++state.writer_sessions;

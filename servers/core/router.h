@@ -45,7 +45,8 @@ struct EndpointState {
   uint32_t clients = 0;                            // forwarded or waiting
   uint32_t waiting = 0;
   uint32_t writer_sessions = 0;
-  uint32_t draining = 0;  // sessions of withdrawn replicas
+  uint32_t fallbacks = 0;  // those of them that are readers
+  uint32_t draining = 0;   // sessions of withdrawn replicas
   // Since the start.
   uint64_t accepted = 0;
   uint64_t held = 0;  // found no backend on arrival
@@ -72,7 +73,7 @@ class Router {
   static constexpr Duration kRetryDelay = Duration::Millis(20);
   static constexpr Duration kConnectTimeout = Duration::Seconds(3);
   // Readers that fell back to the writer are closed once a replica has served for this long.
-  static constexpr Duration kFallbackGrace = Duration::Seconds(5);
+  static constexpr Duration kFallbackGrace = Duration::Seconds(15);
 
   explicit Router(const RouterOptions& options) : options_(options) {}
 

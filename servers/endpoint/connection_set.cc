@@ -270,11 +270,14 @@ void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Inst
   Settle(id, client, now);
 }
 
-// A subscriber that paused would make its publisher retain all WAL.
-bool ConnectionSet::WriterFollowsAnother() const {
+// A subscriber that paused would make its publisher retain all WAL. That may be restarting just now.
+bool ConnectionSet::WriterFollowsAnother() {
+  constexpr int kIdlePeriodsToWait = 5;
   const auto writer = backends_.find(kWriterIndex);
-  return writer != backends_.end() && writer->second.backend.pids.size() > 1 &&
-         HasOutboundConnection(writer->second.backend.pids[1]);
+  const bool follows = writer != backends_.end() && writer->second.backend.pids.size() > 1 &&
+                       HasOutboundConnection(writer->second.backend.pids[1]);
+  pauses_to_skip_ = follows ? kIdlePeriodsToWait : std::max(pauses_to_skip_ - 1, 0);
+  return pauses_to_skip_ > 0;
 }
 
 Instant ConnectionSet::Advance(Instant now) {

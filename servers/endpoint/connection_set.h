@@ -124,12 +124,13 @@ class ConnectionSet {
   void CopyCancelRequest(ClientId id, Client& client, std::string_view chunk);
   void Settle(ClientId id, Client& client, Instant now);
   void Close(ClientId id);
-  bool WriterFollowsAnother() const;
+  bool WriterFollowsAnother();
 
   SharedPoller& poller_;
   const EndpointOptions options_;
   Router router_;
   bool needs_step_ = false;
+  int pauses_to_skip_ = 0;      // since the writer last followed another server
   size_t counted_waiting_ = 0;  // our part of SharedPoller::waiting
   std::array<Listener, 2> listeners_;
   std::map<int, ResolvedBackend> backends_;

@@ -45,7 +45,7 @@ bool PostgresSession::AwaitSocket(int16_t events, Clock::time_point deadline) co
 
 absl::Status PostgresSession::Connect() {
   if (connection_ != nullptr) return absl::OkStatus();
-  is_starting_ = false;
+  is_starting_ = is_full_ = false;
   const std::string port = absl::StrCat(server_.port);
   const std::array<std::array<const char*, 2>, 13> parameters = {
       {{"host", server_.host.c_str()},
@@ -85,6 +85,7 @@ absl::Status PostgresSession::Connect() {
     if (step != PGRES_POLLING_FAILED) continue;
     const std::string error = PQerrorMessage(connection);
     is_starting_ = absl::StrContains(error, " 57P03:");
+    is_full_ = absl::StrContains(error, " 53300:");
     // Invalid authorization, a missing database, or no privilege.
     const bool is_rejected =
         PQconnectionNeedsPassword(connection) != 0 ||

@@ -38,6 +38,7 @@ class PostgresSession {
 
   // The last connection was rejected because the server is starting or stopping.
   bool is_starting() const { return is_starting_; }
+  bool is_full() const { return is_full_; }  // or because it has too many clients
   // REQUIRES: connected. libpq may have found the password in its environment.
   std::string user() const;
   std::string password() const;
@@ -61,6 +62,7 @@ class PostgresSession {
   std::unique_ptr<pg_conn, Disconnect> connection_;
   bool is_busy_ = false;
   bool is_starting_ = false;
+  bool is_full_ = false;
   Row row_;
 };
 

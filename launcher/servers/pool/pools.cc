@@ -51,7 +51,7 @@ void Pools::Step(const endpoint::EndpointState& endpoint, control::Millis now) {
   const bool may_use_writer = replicas_.empty() || endpoint.writer_sessions > 0;
   if (readers_) {
     readers_->SetDraining(endpoint.draining > 0 || (!has_writer && may_use_writer) ||
-                          now < rebalance_until_);
+                          now < rebalance_until_ || (endpoint.fallbacks > 0 && !replicas_.empty()));
   }
 }
 

@@ -8,7 +8,7 @@
 
 namespace hexad::launcher {
 
-// That ordinary users could still open. UNAUTHENTICATED if the server rejects even this one.
+// That ordinary users could still open.
 absl::StatusOr<int> CountFreeConnections(const PrimaryAccess& server);
 
 class ServerCapacity {
@@ -29,7 +29,7 @@ class ServerCapacity {
   int connections_ = 0;
   int peak_ = 0;     // of connections_ when the server was asked, since the pool was last empty
   int limit_ = 100;  // of connections_, given the server's other clients; at first its default
-  absl::Status full_;
+  bool is_full_ = false;
   control::Millis ask_at_{};
 };
 
