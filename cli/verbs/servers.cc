@@ -93,7 +93,7 @@ absl::Status RunMajorUpgrade(const Session& session, launcher::Launcher& launche
                                ? ". Update its statistics with vacuumdb --all --analyze-in-stages"
                                : ""));
   session.Say(
-      "Undo, within its retention:  " +
+      "Undo this command, within the retention:  " +
       control::Command({"backtrack", request.volume, "--to", absl::StrCat(upgraded.undo_lsn)}));
   return absl::OkStatus();
 }

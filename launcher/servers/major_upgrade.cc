@@ -45,7 +45,7 @@ absl::StatusOr<uint64_t> RecoverLastCommit(const Launcher& launcher, const std::
                           std::string(volume.status().message()), control::Command({"status"})});
 }
 
-// No client has connected since `undo_lsn`, so the backtrack loses nothing. PostgreSQL needs none.
+// The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
 absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, uint64_t undo_lsn) {
   const SiteCommands& site = CommandsOf(launcher);
   launcher.options().say("the upgrade failed; starting the old version");
@@ -63,29 +63,33 @@ absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, u
 absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
                                              const std::string& version) {
   const SiteCommands& site = CommandsOf(launcher);
-  const ServerRequest plain{.engine = request.engine, .volume = request.volume};
+  const ServerRequest plain{
+      .engine = request.engine, .volume = request.volume, .program_dir = request.program_dir};
   RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--upgrade"));
   // Only a backtrack could undo a failure.
   if (request.engine != "postgres")
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), request.volume));
-  const bool was_running =
-      !FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).stopped;
+  const control::UpgradeSpec interrupted =
+      FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).upgrade;
   RETURN_IF_ERROR(site.stop(launcher, request.engine, request.volume));
-  ASSIGN_OR_RETURN(const uint64_t undo_lsn, RecoverLastCommit(launcher, request.volume));
-  launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", undo_lsn));
-  request.upgrade = {version, undo_lsn};
+  ASSIGN_OR_RETURN(const uint64_t lsn, RecoverLastCommit(launcher, request.volume));
+  launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", lsn));
+  request.upgrade = {version, lsn};
   const absl::Status upgraded = site.serve(launcher, request).status();
   if (upgraded.ok()) {
     // Standbys still have the request, and would repeat the upgrade after a backtrack.
     ASSIGN_OR_RETURN(const RunningServer server, site.serve(launcher, plain));
-    return UpgradedServer{server, undo_lsn};
+    return UpgradedServer{server, interrupted.version == version ? interrupted.lsn : lsn};
   }
   // Unless the failure has stopped it, the upgrade continues, or the new version has clients.
   const auto spec = FindServerSpec(launcher, request.volume);
-  if (was_running && spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
-    const absl::Status restarted = RestartOldVersion(launcher, plain, undo_lsn);
-    if (!restarted.ok()) launcher.options().say(std::string(restarted.message()));
+  if (spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
+    const absl::Status restarted = RestartOldVersion(launcher, plain, lsn);
+    if (!restarted.ok())
+      launcher.options().say(
+          absl::StrCat(restarted.message(), "\nTo undo all of this command:  ",
+                       control::Command({"backtrack", request.volume, "--to", absl::StrCat(lsn)})));
   }
   return upgraded;
 }

@@ -11,7 +11,7 @@ namespace hexad::launcher {
 
 struct UpgradedServer {
   RunningServer server;
-  uint64_t undo_lsn = 0;  // the old version's last commit
+  uint64_t undo_lsn = 0;  // the last commit before this command, or before the one that it repeats
 };
 
 // `request` may also change settings. If the upgrade fails, the old version runs again with its own.

@@ -221,7 +221,11 @@ absl::StatusOr<bool> ResumeServer(Launcher& launcher, const std::string& volume)
   if (!server.ok()) return server.status();
   if (server->spec.stopped) return false;
   absl::Status done;
-  if (IsBackingOff(launcher.dir(), volume)) done = CommitServer(launcher, *server);
+  // Of a command that was interrupted, as by a reboot.
+  const bool withdraws_upgrade = launcher.StateOf(volume) == ProcessState::kDown &&
+                                 !std::exchange(server->spec.upgrade, {}).version.empty();
+  if (withdraws_upgrade || IsBackingOff(launcher.dir(), volume))
+    done = CommitServer(launcher, *server);
   done.Update(EnsureProcessesUnlessPaused(launcher, *server));
   const bool is_paused = StaysPaused(launcher.dir(), *server);
   if (!is_paused) done.Update(CheckNotMountedByUser(launcher.dir(), volume));

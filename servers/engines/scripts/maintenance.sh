@@ -50,7 +50,14 @@ fail_upgrade() {
 
 # Each request gets one attempt.
 run_upgrade() {
-  if [ -z "$upgrade" ] || [ "$upgrade" = "$data_version" ]; then return; fi
+  preferred=${program_dirs%%"$newline"*}
+  [ -n "$upgrade$access" ] || [ "${preferred:-$programs}" = "$programs" ] ||
+    notice "the data is of $title $version, so it runs from $programs, and not from $preferred"
+  [ -n "$upgrade" ] || return 0
+  if [ "$upgrade" = "$data_version" ]; then
+    notice "the data was already of $title $upgrade"
+    return
+  fi
   if grep -qs "^$upgrade_lsn " upgrade-attempt; then fail_upgrade "$(cut -d ' ' -f 2- upgrade-attempt)"; fi
   store upgrade-attempt "$upgrade_lsn was interrupted"
   with_progress "upgrading $title $data_version to $upgrade" upgrade_data

@@ -178,7 +178,6 @@ drop_surplus_slots() {
 
 # A volume has one writer, so postmaster.pid is always stale.
 prepare() {
-  [ ! -e upgraded ] || rm -r upgraded
   drop_surplus_slots
   as_user rm -rf data/postmaster.pid data/base/pgsql_tmp
   as_user ln -sr "$temporary" data/base/pgsql_tmp

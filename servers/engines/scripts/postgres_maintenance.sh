@@ -13,6 +13,10 @@ prepare_private() {
     statement_timeout=0 default_transaction_read_only=off log_statement=none log_min_duration_statement=-1)
 }
 
+await_postgres() {
+  await_private as_user "$programs/pg_isready" --host="$private" --port="$port" --username="$superuser" --dbname=postgres
+}
+
 # pg_upgrade links the old files into upgrade/new, and disables the old directory by a rename. Neither
 # changes them, so all can be undone until a client has connected.
 recover_upgrade() {
@@ -22,6 +26,8 @@ recover_upgrade() {
     [ ! -e upgrade/lineage ] || mv upgrade/lineage lineage
     mv -T upgrade/old data
   fi
+  imported=false
+  own_data
   [ -e data/global/pg_control ] || as_user mv data/global/pg_control.old data/global/pg_control
   rm -r upgrade
 }
@@ -42,9 +48,17 @@ abandon_upgrade() {
 make_new_data() {
   as_user "$programs/initdb" --pgdata="$PWD/upgrade/new" --username="$superuser" --auth=trust --encoding=UTF8 \
           --locale=C.UTF-8 --no-sync "$@" >/dev/null &&
-    as_user find data/ -mindepth 1 -maxdepth 1 -regextype egrep -regex '.*\.(conf|d|crt|crl|key|pem)' \
-            -exec cp -RPp -t upgrade/new {} + &&
-    as_user "$programs/postgres" -C port -D "$PWD/upgrade/new" -c config_file="$PWD/hexad.conf" >/dev/null
+    as_user find data/ -mindepth 1 -maxdepth 1 -regextype egrep \( -name '*.conf' -o \
+            ! -regex 'data/(PG_VERSION|base|global|log|pg_.*|postmaster\..*|backup_.*|current_logfiles)' \) \
+            -exec cp -RPp -t upgrade/new {} +
+}
+
+# While it is empty. pg_upgrade would not notice rules or certificates that the new version rejects.
+try_new_data() {
+  set -- -c listen_addresses= -c unix_socket_directories="$private" -c archive_mode=off -c logging_collector=off
+  [ -z "$access" ] || set -- "$@" -c ssl=off -c hba_file="$private/hba.conf" # on hosts, both are Hexad's
+  become "$programs/postgres" -D "$PWD/upgrade/new" -c config_file="$PWD/hexad.conf" -c port="$port" "$@" &
+  await_postgres && stop_private INT
 }
 
 link_data() (
@@ -73,12 +87,18 @@ upgrade_data() {
   [ ! -f clone.conf ] || store_clone_settings "$(cat clone.conf)"
   mkdir upgrade
   install -d -m 700 ${user:+-o "$user" -g "$group"} upgrade/new
-  { make_new_data "$@" && link_data; } >"$recipe_dir/errors" 2>&1 || abandon_upgrade
+  { make_new_data "$@" && try_new_data; } >"$recipe_dir/errors" 2>&1 || abandon_upgrade
+  link_data >"$recipe_dir/errors" 2>&1 || abandon_upgrade
+  if [ "${data_version%%.*}" -lt 17 ]; then
+    slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 ! -name 'hexad_replica_*' -printf ' %f')
+    notice "the upgrade disables any subscriptions${slots:+, and drops the replication slots$slots}"
+  fi
   cp -p lineage upgrade/lineage
   mv -T data upgrade/old
   mv -T upgrade/new data
   store lineage "$timeline $last_backtrack $(stat -c %i data)"
   mv -T upgrade upgraded
+  rm -r upgraded
   record_version
   prepare
   exec 8<&-
@@ -90,7 +110,7 @@ run_sql_file() {
   # shellcheck disable=SC2086 # one argument per word
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" -c port="$port" $private_options \
          -c log_min_messages=log -c log_min_error_statement=panic -c full_page_writes=on &
-  await_private as_user "$programs/pg_isready" --host="$private" --port="$port" --username="$superuser" --dbname=postgres
+  await_postgres
   result=0
   as_user env PGCLIENTENCODING=UTF8 "$programs/psql" --host="$private" --port="$port" --username="$superuser" \
           --dbname=postgres -Xq -v ON_ERROR_STOP=1 -v VERBOSITY=terse --file=- --command="$no_open_transaction" \

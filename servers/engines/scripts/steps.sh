@@ -163,6 +163,7 @@ fi
 enter_volume
 [ -z "$access" ] || open_access
 [ ! -e upgrade ] || recover_upgrade
+[ ! -e upgraded ] || rm -r upgraded
 find_programs
 if [ ! -e data ] || { ! $resumed && [ -n "$(find data -maxdepth 0 -type d -empty)" ]; }; then
   create_data
