@@ -1,6 +1,7 @@
 #include "cli/chaos/database.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "absl/strings/str_cat.h"
 #include "cli/chaos/bank_client.h"
@@ -39,7 +40,7 @@ std::string Database::Url(int port) const {
 
 absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOptions& options) {
   const WorkloadKind kind = options.workload;
-  Database database{.kind = kind};
+  Database database{.kind = kind, .program_dir = options.program_dir};
   if (!HasServer(kind)) {
     for (const launcher::ComputeRecord& compute : launcher.record().Computes()) {
       database.ports.push_back(PortOf(compute.sql));
@@ -93,7 +94,11 @@ absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& datab
                              bool engine_check, Check& check) {
   const launcher::Engine* engine = launcher::FindEngine(NameOf(database.kind));
   if (engine_check && engine != nullptr && !engine->checks_files) {
-    const launcher::ProgramResult checked = launcher::RunProgram(engine->check(database.ports[0]));
+    std::vector<std::string> command = engine->check(database.ports[0]);
+    const std::string own =
+        database.program_dir / std::filesystem::path(command.front()).filename();
+    if (!database.program_dir.empty() && std::filesystem::exists(own)) command.front() = own;
+    const launcher::ProgramResult checked = launcher::RunProgram(command);
     if (!checked.ok) {
       check.violations.push_back(
           {"damaged_data", engine->title + "'s own check failed: " + checked.text});

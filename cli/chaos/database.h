@@ -20,6 +20,7 @@ struct Database {
   WorkloadKind kind = WorkloadKind::kSql;
   std::vector<int> ports = {};  // on 127.0.0.1; one leads to the writer, or each to a shard
   int replica_port = 0;         // 0: there is no replica
+  std::string program_dir = {};
 
   std::vector<std::string> volumes() const;
   std::string volume() const { return volumes().front(); }  // whose writer the faults hit

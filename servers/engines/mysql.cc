@@ -43,6 +43,11 @@ Engine Mysql() {
   engine.connect = [](int port) {
     return absl::StrCat("mysql -h 127.0.0.1 -P ", port, " -u root");
   };
+  engine.check = [](int port) {
+    std::vector<std::string> command = Mariadb().check(port);
+    command.front() = "mysqlcheck";
+    return command;
+  };
   engine.in_a_clone = {{"rpl-semi-sync-source-enabled", "OFF", "the parent's replicas"},
                        {"group-replication-start-on-boot", "OFF", "the parent's group"},
                        {"socket", "", "the parent's address"},

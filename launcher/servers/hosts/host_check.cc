@@ -178,7 +178,8 @@ std::optional<control::Story> HostCheck::FindObstacle(const Engine& engine, int 
                      ", so its password or certificate may be outdated"),
         "copy its newest bundle there, and run hexad join"};
   }
-  return FindUnmetNeed(engine, InstalledVersion(engine), needs_);
+  return FindUnmetNeed(engine, program_dirs_->empty() ? InstalledVersion(engine) : needs_.version,
+                       needs_);
 }
 
 // Empty if several versions may be installed. The program's path is among the needs in any case.

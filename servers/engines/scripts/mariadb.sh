@@ -2,7 +2,13 @@
 
 data_files='ibdata1 aria_log_control *.ibd *.frm'
 
-daemon=mariadbd client=mariadb version_files='data/mariadb_upgrade_info data/mysql_upgrade_info version'
+daemon=mariadbd client=mariadb
+
+read_data_version() {
+  for file in data/mariadb_upgrade_info data/mysql_upgrade_info version; do
+    [ -n "$data_version" ] || [ ! -s "$file" ] || data_version=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
+  done
+}
 
 read_version() {
   version=$(as_user "$programs/mariadbd" --no-defaults --version | sed -n 's/.* Ver \([0-9]*\.[0-9]*\).*/\1/p')

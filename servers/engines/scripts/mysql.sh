@@ -1,7 +1,14 @@
 # MySQL's functions for serve_script.h. docs/guides/mariadb-redis.md describes what they do.
 
 data_files='ibdata1 *.ibd'
-daemon=mysqld client=mysql version_files=version
+daemon=mysqld client=mysql
+
+# The history begins with 8.4.
+read_data_version() {
+  [ ! -e data/mysql.ibd ] || data_version=8.0
+  [ ! -s data/mysql_upgrade_history ] ||
+    data_version=$(sed -n 's/.*"version":"\([0-9]*\.[0-9]*\).*/\1/p' data/mysql_upgrade_history)
+}
 
 read_version() {
   version=$(as_user "$programs/mysqld" --no-defaults --version | sed -n '/MariaDB/d; s/.* Ver \([0-9]*\.[0-9]*\).*/\1/p')
@@ -27,7 +34,6 @@ configure() {
 make_data() {
   rm -f base-binlog
   configure
-  store version "$version"
   as_user "$programs/mysqld" --no-defaults --initialize-insecure --datadir="$PWD/$1" --innodb-doublewrite=OFF \
           --innodb-page-size="$(setting innodb-page-size)" --lower-case-table-names="$(setting lower-case-table-names)"
 }
@@ -54,10 +60,12 @@ run_server() {
     --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend "$@"
 }
 
-# offline SQL
+feed_sql() { printf '%s\n' "$1" | private_client; }
+
+# offline SQL: not an init file, because the server would also start after an error in that.
 offline() {
   prepare
-  with_private_server private_client -e "$1" ||
+  with_private_server feed_sql "SET GLOBAL super_read_only = OFF; $1" ||
     refuse "MySQL could not prepare its data: $(tail -n 1 "$recipe_dir/errors")" "$(suggest logs "$volume")"
 }
 
@@ -103,19 +111,18 @@ leave_history() {
   notice "the binary log restarts at file $((range * 100000)); its replicas and other readers need a new copy of the data"
 }
 
-# Accounts without a password are locked. The server is offline until the last line, because it
-# also starts after an error.
+# Accounts without a password are locked.
 secure_accounts_sql() {
   root_login="IDENTIFIED WITH caching_sha2_password AS '$password_hash'"
   cat <<SQL
 SET sql_log_bin = 0, sql_log_off = 1, sql_mode = '', sql_safe_updates = 0, autocommit = 1;
+FLUSH LOCAL PRIVILEGES;
 CREATE USER IF NOT EXISTS root@'%', root@localhost, '$supervisor'@localhost ACCOUNT LOCK;
 ALTER USER root@'%' $root_login, root@localhost $root_login,
   '$supervisor'@localhost IDENTIFIED WITH caching_sha2_password AS '$token_hash' PASSWORD EXPIRE NEVER ACCOUNT UNLOCK;
 GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;
 GRANT CONNECTION_ADMIN ON *.* TO '$supervisor'@localhost;
 UPDATE mysql.user SET account_locked = 'Y' WHERE authentication_string = '' AND plugin LIKE '%password';
-FLUSH LOCAL PRIVILEGES;
 SQL
 }
 
@@ -123,8 +130,8 @@ serve_with_tls() {
   check_passwords_apply
   report_pinned 'bind-address|socket|ssl-(ca|cert|key)|tls-version|require-secure-transport|mysqlx'
   reset_persisted bind-address socket ssl-ca ssl-cert ssl-key tls-version require-secure-transport init-file
-  secure_accounts_sql | (umask 077 && as_user tee "$temporary/init.sql" >/dev/null)
-  run_server become --init-file="$temporary/init.sql" --bind-address='*' --socket="$access/run/socket" --mysqlx=OFF \
+  offline "$(secure_accounts_sql)"
+  run_server become --bind-address='*' --socket="$access/run/socket" --mysqlx=OFF \
              --require-secure-transport=ON --ssl-cert="$access/tls.pem" --ssl-key="$access/tls.pem" \
              --tls-version=TLSv1.2,TLSv1.3 --max-connect-errors=4294967295
 }

@@ -1,4 +1,4 @@
-# What the recipes of MariaDB and MySQL share. Each sets $daemon, $client and $version_files.
+# What the recipes of MariaDB and MySQL share. Each sets $daemon and $client, and defines read_data_version.
 
 default_programs() { echo /usr/sbin; }
 
@@ -12,9 +12,7 @@ tool() {
 
 find_programs() {
   data_version=''
-  for file in $version_files; do
-    [ -n "$data_version" ] || [ ! -s "$file" ] || data_version=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
-  done
+  read_data_version
   [ ! -e upgrade ] || read -r data_version undo_lsn <upgrade
   if [ -n "$upgrade" ] && [ "$upgrade" != "${data_version:-$upgrade}" ]; then
     find_new_version
