@@ -9,6 +9,7 @@ import unittest
 import harness
 from harness import FAILED, LONG, PATIENCE_S
 from harness.chaos import ChaosTest
+from harness.engines import programs
 
 SECONDS = int(os.environ.get("HEXAD_SOAK_SECONDS", 1800 if LONG else 0))
 SEED = os.environ.get("HEXAD_SEED", "1")
@@ -22,11 +23,11 @@ FAILOVERS = """
 
 
 class Soak(ChaosTest):
-    def soak(self, workload, scenario, seconds=SECONDS // 6):
-        reports = [self.play(f"workload {workload}\n{scenario}")]
+    def soak(self, workload, scenario, seconds=SECONDS // 6, options=()):
+        reports = [self.play(f"workload {workload}\n{scenario}", *options)]
         if seconds:
             reports.append(self.chaos("--workload", workload, "--seed", SEED, "--seconds", seconds, *POWER_CUTS,
-                                      timeout=seconds + 10 * PATIENCE_S))
+                                      *options, timeout=seconds + 10 * PATIENCE_S))
         for report in reports:
             self.assertGreater(report["commits"], 100)
             self.assertTrue(report["outages"])
@@ -69,6 +70,12 @@ class Soak(ChaosTest):
 
     def test_redis(self):
         self.soak("redis", FAILOVERS)
+
+    def test_shards(self):
+        self.soak("shards", FAILOVERS)
+
+    def test_mysql(self):
+        self.soak("mysql", FAILOVERS, options=("--bin", programs("mysql-9")))
 
     def test_a_command_that_hangs_is_killed(self):
         report = self.play("workload sql\n1s wait\n", "--run", "sleep 1000", code=FAILED)
