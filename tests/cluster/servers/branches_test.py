@@ -98,7 +98,6 @@ class BranchCases:
         self.check_expiry(branch)
         self.assertEqual(ask(self.parent, EMAILS), "a@b.c new@b.c")
         self.hexad("volume", "drop", "bad")
-        self.wait_for("a healthy cluster", lambda: self.attempt("doctor").returncode == 0)
 
 
 class Local(BranchCases, SupervisedTest):
@@ -106,6 +105,10 @@ class Local(BranchCases, SupervisedTest):
 
     def setUp(self):
         self.start()
+
+    def test_a_branchs_life(self):
+        super().test_a_branchs_life()
+        self.wait_for("a healthy cluster", lambda: self.attempt("doctor").returncode == 0)
 
     def test_protection_holds_in_sql_and_a_backup_keeps_a_branch(self):
         self.sql("create table t (n int)")

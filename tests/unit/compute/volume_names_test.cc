@@ -79,6 +79,12 @@ TEST(VolumeNamesTest, AnEntryIsReadAsItWasWritten) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeName("dev", "\xff").status()));
 }
 
+TEST(VolumeNamesTest, ARepeatedRegistrationKeepsANewerPolicy) {
+  VolumeEntry used = Entry(0xB);
+  used.policy.is_protected = true;
+  EXPECT_EQ(RegisterClone(EncodeEntry(used), "", Entry(0xB)).value_or(""), EncodeEntry(used));
+}
+
 TEST(VolumeNamesTest, ACreatorThatPausedUntilItsCloneWasDroppedDoesNotGetTheName) {
   Name name;
   const std::string before = name.value();

@@ -77,6 +77,27 @@ TEST_F(DropsTest, ADropThatDiesBeforeItFreesTheNameDeletesNothing) {
   EXPECT_EQ(SegmentsAfterRepair(), 6U);
 }
 
+TEST_F(DropsTest, AProtectedVolumeStays) {
+  Create(1);
+  const auto protect = [](VolumePolicy& policy) { policy.is_protected = true; };
+  ASSERT_TRUE(ChangePolicy(registers_, "v1", TimelineId(1), protect).ok());
+  EXPECT_TRUE(absl::IsPermissionDenied(DropVolume(nodes_, TimelineId(1), {"v1", PgId(1)}, true)));
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, AVolumeThatWasUsedAfterItExpiredStays) {
+  Create(1);
+  VolumePolicy expired;
+  const auto use = [&](VolumePolicy& policy) {
+    policy.expire_ms = 1;
+    expired = policy;
+    policy.NoteUse(1);
+  };
+  ASSERT_TRUE(ChangePolicy(registers_, "v1", TimelineId(1), use).ok());
+  EXPECT_TRUE(absl::IsAborted(DropName(registers_, "v1", TimelineId(1), 7, expired)));
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
 TEST_F(DropsTest, ATombstoneOnAMinorityDeletesNothing) {
   Create(1);
   nodes_->before_vote = [&](const NodeId&, const BallotAsk& ask) {
