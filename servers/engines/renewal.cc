@@ -45,7 +45,7 @@ std::string ReloadRedis(const Engine& engine, const ServerProbe& probe, const st
 
 absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
   if (serving.secrets_dir.empty()) return absl::OkStatus();
-  const auto pem = ReadServerCertificate(serving.secrets_dir);
+  const auto pem = ReadServerCertificate(serving.secrets_dir, engine.name);
   if (!pem.ok()) return pem.status();
   const AccessDir access(serving.recipe_dir, serving.user);
   if (access.IsLoaded(*pem)) return absl::OkStatus();

@@ -97,7 +97,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
 // Creates the AccessDir, and returns its shell variables.
 absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& serving) {
   if (serving.secrets_dir.empty()) return "access=\n";
-  const auto pem = ReadServerCertificate(serving.secrets_dir);
+  const auto pem = ReadServerCertificate(serving.secrets_dir, engine.name);
   if (!pem.ok()) return pem.status();
   const auto password = ReadServerPassword(serving.secrets_dir);
   if (!password.ok()) return password.status();

@@ -26,13 +26,15 @@ absl::Status UnusableSecret(const char* secret, const std::string& why) {
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir) {
+absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir,
+                                                  std::string_view engine) {
   const auto files = proto::tls::ReadCertificateFiles(secrets_dir);
   const auto checked = files.ok()
                            ? proto::tls::CheckCertificate(*files, secrets_dir, std::time(nullptr))
                            : files.status();
   if (!checked.ok()) return UnusableSecret("certificate", std::string(checked.status().message()));
-  return checked->files.certificate + checked->files.key;
+  return checked->files.certificate + checked->files.key +
+         (engine == "mysql" ? checked->files.ca : "");
 }
 
 absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir) {

@@ -3,14 +3,17 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 
 namespace hexad::launcher {
 
 // Returns tls.crt and tls.key as one PEM text, if the key matches, and a client that trusts ca.crt
-// would accept the certificate now.
-absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir);
+// would accept the certificate now. MySQL also gets the authorities, because it reloads only a
+// certificate that it can verify.
+absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir,
+                                                  std::string_view engine = {});
 
 // Returns `password` without its line ending. It must be printable ASCII, because clients differ in
 // how they encode and normalize other characters.

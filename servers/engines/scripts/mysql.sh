@@ -133,7 +133,7 @@ serve_with_tls() {
   offline "$(secure_accounts_sql)"
   run_server become --bind-address='*' --socket="$access/run/socket" --mysqlx=OFF \
              --require-secure-transport=ON --ssl-cert="$access/tls.pem" --ssl-key="$access/tls.pem" \
-             --tls-version=TLSv1.2,TLSv1.3 --max-connect-errors=4294967295
+             --ssl-ca="$access/tls.pem" --tls-version=TLSv1.2,TLSv1.3 --max-connect-errors=4294967295
 }
 
 serve() {
