@@ -4,7 +4,8 @@
 
 #include <stop_token>
 
-#include "launcher/runner/runner.h"
+#include "launcher/local_cluster.h"
+#include "launcher/runner/runner_options.h"
 
 namespace hexad::launcher {
 

@@ -2,23 +2,11 @@
 // cluster has one, and a cluster on hosts has one on each host.
 #pragma once
 
-#include <string>
-
 #include "absl/status/status.h"
-#include "launcher/jobs/host_files.h"
 #include "launcher/local_cluster.h"
+#include "launcher/runner/runner_options.h"
 
 namespace hexad::launcher {
-
-struct RunnerOptions {
-  std::string topology = {};  // the cluster file
-  std::string tls_dir = {};   // a writer's; empty: plaintext
-  std::string name = {};      // unique among the cluster's runners
-  std::string files_dir = kHostJobFiles;
-  std::string state_dir = {};  // private to this runner; it need not survive a reboot
-  std::string metrics = {};    // HOST:PORT; empty: none
-  std::string log_file = {};   // to rotate; empty: none
-};
 
 // Both return after `interrupted`, once the backups have stored their last commits.
 absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& launcher);

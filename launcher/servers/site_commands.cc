@@ -57,9 +57,9 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   const auto saved = FindServerSpec(launcher, request.volume);
   if (saved.ok() && AwaitsItsClone(*saved) &&
       absl::IsNotFound(control::FindVolume(launcher.cluster(), request.volume).status())) {
-    return control::Refused(
-        {"the clone " + request.volume + " is unfinished", "",
-         "repeat hexad clone, or: " + control::Command({"volume", "drop", request.volume})});
+    return control::Refused({"the clone " + request.volume + " is unfinished", "",
+                             "repeat the command that began it, or: " +
+                                 control::Command({"volume", "drop", request.volume})});
   }
   for (const auto& [is_used, what] :
        {std::pair(!request.program_dir.empty(), "--bin"),

@@ -80,7 +80,7 @@ absl::StatusOr<std::optional<ShardSpec>> FindWholeGroup(const Launcher& launcher
 absl::Status CheckGroupComplete(const ShardSpec& group) {
   if (!group.clone_at.empty())
     return control::Refused(
-        {"the clone " + group.group + " is unfinished", "", "repeat hexad clone"});
+        {"the clone " + group.group + " is unfinished", "", "repeat the command that began it"});
   if (group.backtrack_to.empty()) return absl::OkStatus();
   return control::Refused({"a backtrack of " + group.group + " is unfinished",
                            "only some shards may have gone back",
