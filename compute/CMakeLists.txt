@@ -18,14 +18,17 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-hexad_library(hexad_compute_vfs DIRECTORIES sqlite LINK hexad_compute_core SQLite::SQLite3)
+hexad_library(hexad_compute_pages DIRECTORIES pages LINK hexad_compute_core absl::synchronization)
+hexad_library(hexad_compute_vfs DIRECTORIES sqlite LINK hexad_compute_pages SQLite::SQLite3)
+
+hexad_library(hexad_compute_runners DIRECTORIES runners LINK absl::synchronization Threads::Threads)
+target_compile_definitions(hexad_compute_runners PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)
 
 hexad_library(hexad_compute_sql
               DIRECTORIES sql/values sql/language sql/functions sql/wire sql/catalogue sql/typing sql/session
               LINK hexad_compute_vfs hexad_compute_engine hexad_process re2::re2 OpenSSL::Crypto Threads::Threads
-                   nlohmann_json::nlohmann_json
+                   hexad_compute_runners nlohmann_json::nlohmann_json
               OWN_NAMES kFunctions)
-target_compile_definitions(hexad_compute_sql PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)
 
 # hexad-compute alone needs these. They write a log, and the engine does not.
 hexad_library(hexad_compute_server DIRECTORIES server LINK hexad_compute_host hexad_process spdlog::spdlog)

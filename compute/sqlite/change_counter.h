@@ -13,7 +13,7 @@
 #include <span>
 #include <string_view>
 
-#include "compute/sqlite/database.h"
+#include "compute/pages/database.h"
 
 namespace hexad::compute {
 

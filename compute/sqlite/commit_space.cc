@@ -5,7 +5,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "compute/sqlite/window_log.h"
+#include "compute/pages/window_log.h"
 
 namespace hexad::compute {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "compute/engine.h"
-#include "compute/sqlite/write_window.h"
+#include "compute/pages/write_window.h"
 
 namespace hexad::compute {
 

@@ -6,7 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/sqlite/window_log.h"
+#include "compute/pages/window_log.h"
+#include "compute/sqlite/commit_space.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -247,7 +248,10 @@ absl::Status DatabaseFile::Commit() {
   }
   if (window_.empty()) return absl::OkStatus();
   const Lsn before = snapshot_->read_point;
-  const absl::Status committed = database_->Commit(this, window_, *snapshot_);
+  Mtr mtr = window_.Seal();
+  mtr.UseReserve();
+  absl::Status committed = CheckCommitSpace(database_->volume(), window_, mtr);
+  if (committed.ok()) committed = database_->Commit(this, window_, std::move(mtr), *snapshot_);
   if (!committed.ok() || snapshot_->read_point != before) VolumeChanged();
   if (!committed.ok()) return committed;
   window_.Clear();

@@ -23,9 +23,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "compute/pages/database.h"
+#include "compute/pages/write_window.h"
 #include "compute/sqlite/change_counter.h"
-#include "compute/sqlite/database.h"
-#include "compute/sqlite/write_window.h"
 
 namespace hexad::compute {
 

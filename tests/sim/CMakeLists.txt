@@ -1,7 +1,7 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_engine
                        hexad_compute_vfs hexad_files_core hexad_files hexad_recovery hexad_replication_core
-                       hexad_replication hexad_servers_core)
+                       hexad_replication hexad_servers_core hexad_compute_pages)
 
 hexad_library(hexad_sim_world DIRECTORIES . cache checkers heal lease recover spread EXCEPT heap.cc
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_files hexad_process hexad_recovery)

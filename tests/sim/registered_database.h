@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "compute/sqlite/database.h"
+#include "compute/pages/database.h"
 #include "tests/sim/sqlite_session.h"
 
 namespace hexad::sim {

@@ -12,7 +12,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/sql/session/runners.h"
+#include "compute/runners/runners.h"
 #include "compute/sql/session/server.h"
 #include "compute/sql/session/session.h"
 #include "compute/sql/wire/login.h"

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "compute/runners/runners.h"
 #include "compute/sql/session/connection.h"
 #include "compute/sql/session/databases.h"
-#include "compute/sql/session/runners.h"
 #include "compute/sql/session/value_memory.h"
 #include "process/memory_limit.h"
 #include "topology/address.h"

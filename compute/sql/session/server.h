@@ -13,9 +13,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
+#include "compute/pages/replica_hooks.h"
 #include "compute/sql/catalogue/volume_functions.h"
 #include "compute/sql/wire/passwords.h"
-#include "compute/sqlite/replica_hooks.h"
 
 namespace hexad::compute::sql {
 

@@ -1,5 +1,5 @@
 // What a transaction of SQLite begins with, where the volume has moved on by itself.
-#include "compute/sqlite/database.h"
+#include "compute/pages/database.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "compute/sqlite/expected_writers.h"
+#include "compute/pages/expected_writers.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "compute/sqlite/pending_pages.h"
+#include "compute/pages/pending_pages.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <thread>
 
-#include "compute/sql/session/runners.h"
+#include "compute/runners/runners.h"
 #include "process/baton.h"
 
 namespace hexad::compute::sql {

@@ -12,7 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "compute/sqlite/write_window.h"
+#include "compute/pages/write_window.h"
 #include "quorum/base/types.h"
 
 namespace hexad::compute {

@@ -1,10 +1,9 @@
-#include "compute/sqlite/database.h"
+#include "compute/pages/database.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/sqlite/commit_space.h"
 #include "process/baton.h"
 #include "quorum/base/check.h"
 
@@ -207,10 +206,7 @@ bool Database::HoldsOthersUp(const void* who) const {
   return writer_ == who && !waiters_.empty();
 }
 
-absl::Status Database::Commit(const void* who, WriteWindow& window, Snapshot& snapshot) {
-  Mtr mtr = window.Seal();
-  if (absl::Status fits = CheckCommitSpace(*volume_, window, mtr); !fits.ok()) return fits;
-  mtr.UseReserve();
+absl::Status Database::Commit(const void* who, WriteWindow& window, Mtr mtr, Snapshot& snapshot) {
   {
     const absl::MutexLock lock(&mutex_);
     INVARIANT(writer_ == who && !committing_);

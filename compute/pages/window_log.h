@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "compute/sqlite/write_window.h"
+#include "compute/pages/write_window.h"
 
 namespace hexad::compute {
 

@@ -18,7 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "process/baton.h"
 
-namespace hexad::compute::sql {
+namespace hexad::compute {
 
 // Named in full: asio's default executor hides its type, at the price of allocations for each handler.
 using Strand = asio::strand<asio::io_context::executor_type>;
@@ -55,4 +55,4 @@ class Runners final : private process::Baton {
   std::vector<std::thread> threads_;
 };
 
-}  // namespace hexad::compute::sql
+}  // namespace hexad::compute

@@ -27,10 +27,10 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
-#include "compute/sqlite/expected_writers.h"
-#include "compute/sqlite/pending_pages.h"
-#include "compute/sqlite/replica_hooks.h"
-#include "compute/sqlite/write_window.h"
+#include "compute/pages/expected_writers.h"
+#include "compute/pages/pending_pages.h"
+#include "compute/pages/replica_hooks.h"
+#include "compute/pages/write_window.h"
 
 namespace hexad::compute {
 
@@ -91,10 +91,10 @@ class Database {
   bool HoldsOthersUp(const void* who) const;
   const std::shared_ptr<ExpectedWriters>& expected_writers() const { return expected_; }
 
-  // Orders what the window has, takes its pages, and makes `snapshot` the result: its read point is
+  // Orders `mtr`, the log of the window, takes its pages, and makes `snapshot` the result: its read point is
   // the commit. Does not wait for durability. The errors of Volume::CommitAfter. REQUIRES: `who` has the writer's
   // place.
-  absl::Status Commit(const void* who, WriteWindow& window, Snapshot& snapshot);
+  absl::Status Commit(const void* who, WriteWindow& window, Mtr mtr, Snapshot& snapshot);
 
  private:
   // False if the volume is not as this database left it, and was not looked at since.

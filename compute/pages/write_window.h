@@ -36,6 +36,8 @@ class WriteWindow {
   void Add(PageNo page, std::string before);
   // REQUIRES: the page is here, and the range inside it.
   void Write(PageNo page, uint32_t offset, std::string_view bytes);
+  // Add and Write in one. REQUIRES: the page is not here yet.
+  void Put(PageNo page, Changed changed);
   // Pages from here on are cut off.
   void Truncate(PageNo new_page_count);
   void Clear();

@@ -1,4 +1,4 @@
-#include "compute/sqlite/window_log.h"
+#include "compute/pages/window_log.h"
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,10 @@
-#include "compute/sqlite/write_window.h"
+#include "compute/pages/write_window.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "compute/core/page_difference.h"
-#include "compute/sqlite/window_log.h"
+#include "compute/pages/window_log.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -34,6 +34,11 @@ void WriteWindow::Write(PageNo page, uint32_t offset, std::string_view bytes) {
   INVARIANT(at != pages_.end());
   INVARIANT(offset <= page_size_ && bytes.size() <= page_size_ - offset);
   std::copy(bytes.begin(), bytes.end(), at->second.now.begin() + offset);
+}
+
+void WriteWindow::Put(PageNo page, Changed changed) {
+  INVARIANT(changed.before.size() == page_size_ && changed.now.size() == page_size_);
+  INVARIANT(pages_.emplace(page, std::move(changed)).second);
 }
 
 void WriteWindow::Truncate(PageNo new_page_count) {

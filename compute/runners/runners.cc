@@ -1,6 +1,6 @@
-#include "compute/sql/session/runners.h"
+#include "compute/runners/runners.h"
 
-namespace hexad::compute::sql {
+namespace hexad::compute {
 
 Runners::Runners(int threads) : io_(threads) {
   for (int i = 0; i < threads; ++i) threads_.emplace_back([this] { Run(); });
@@ -44,4 +44,4 @@ void Runners::Join() {
   }
 }
 
-}  // namespace hexad::compute::sql
+}  // namespace hexad::compute
