@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "compute/dynamodb/server/server.h"
 #include "compute/host/cluster_client.h"
 #include "compute/host/compute_metrics.h"
 #include "compute/io/call_thread.h"
@@ -61,6 +62,7 @@ struct Flags {
   std::string listen = "127.0.0.1:0";
   std::string metrics;
   std::string sql;
+  std::string dynamodb;
   std::string password_file;
   std::string log_level = "info";
   std::vector<std::string> volumes;
@@ -293,6 +295,10 @@ int Run(const Flags& flags, const sigset_t& signals) {
   auto repair = StartRepair(flags, *nodes, **metrics_server);
   auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
+  auto tables = flags.dynamodb.empty()
+                    ? nullptr
+                    : dynamodb::Server::Start(flags.dynamodb, volumes, **metrics_server);
+  if (!tables.ok()) return Fail(tables.status());
   const absl::Status started = flags.standby ? absl::OkStatus() : volumes.StartAll(flags.volumes);
   if (!started.ok()) return Fail(started);
   succession.Start([sessions = sql->get()] {
@@ -306,6 +312,7 @@ int Run(const Flags& flags, const sigset_t& signals) {
   // First: calls that wait for storage end, and the servers need not wait for them.
   volumes.CloseAll();
   sql->reset();
+  tables->reset();
   server->Shutdown(std::chrono::system_clock::now() + std::chrono::seconds(1));
   return ended.ok() ? 0 : Fail(ended);
 }
@@ -320,7 +327,7 @@ void AddReplicaFlags(CLI::App& app, Flags& flags) {
   CLI::Option* replica =
       app.add_flag("--replica", flags.replica, "Serve read-only SQL, and never write or take over")
           ->needs("--sql")
-          ->excludes("--listen", "--computes", "--repair-after");
+          ->excludes("--listen", "--computes", "--repair-after", "--dynamodb");
   app.add_option("--az", flags.az, "Read the log from this zone's nodes while they respond")
       ->needs(replica);
   app.add_option("--writer-sql", flags.writer_sql, "The writer's SQL address, for error messages")
@@ -348,6 +355,8 @@ int main(int argc, char** argv) {
   app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--sql", flags.sql, "HOST:PORT for the PostgreSQL wire protocol (default: none)");
+  app.add_option("--dynamodb", flags.dynamodb,
+                 "Loopback HOST:PORT for DynamoDB's API (default: none)");
   app.add_option("--password-file", flags.password_file,
                  "File of SQL logins, one user:password per line (default: no authentication)");
   app.add_option("--volume", flags.volumes, "Volumes to open at startup, comma-separated")

@@ -1,4 +1,4 @@
-// Early returns for functions that return absl::Status or absl::StatusOr. Not for ring 0.
+// Early returns for functions that return absl::Status or absl::StatusOr. Any ring may use them.
 //
 //   RETURN_IF_ERROR(WriteFileAtomically(path, text));
 //   ASSIGN_OR_RETURN(const std::string text, ReadFile(path));

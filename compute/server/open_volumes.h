@@ -84,6 +84,9 @@ class OpenVolumes {
     return checks_.CheckExists(volume.name, volume.timeline);
   }
   absl::Status CheckPrimary(const std::string& name) { return checks_.CheckPrimary(name); }
+  absl::StatusOr<std::shared_ptr<Volume>> Look(const std::string& name) {
+    return checks_.Look(name);
+  }
   // Ends standing by, unless the segments of the first volume still hear its writer (UNAVAILABLE).
   // The other volumes open in the background, each only if it has no writer.
   absl::Status TakeOver(const std::vector<ServedVolume>& volumes, const std::stop_token& stop);

@@ -27,6 +27,8 @@ class VolumeChecks {
  public:
   explicit VolumeChecks(Cluster& cluster) : cluster_(cluster) {}
 
+  // Opens it read-only, which disturbs no writer.
+  absl::StatusOr<std::shared_ptr<Volume>> Look(const std::string& name);
   // To open a volume for writing takes it from its mount, and no client of a compute can use files.
   // What cannot be looked at now is left to the opening, which will say why.
   absl::Status CheckHoldsNoFiles(const std::string& name);
@@ -46,8 +48,6 @@ class VolumeChecks {
     EpochId epoch;
     Instant at;
   };
-
-  absl::StatusOr<std::shared_ptr<Volume>> Look(const std::string& name);
 
   Cluster& cluster_;
   absl::Mutex mutex_;

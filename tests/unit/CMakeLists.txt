@@ -36,7 +36,7 @@ endforeach()
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
 foreach(core hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_files_core
-             hexad_replication_core hexad_servers_core)
+             hexad_replication_core hexad_servers_core hexad_dynamodb_core)
   list(APPEND ring0_archives $<TARGET_FILE:${core}>)
   hexad_test_needs(unit_layering_test BUILT ${core})
 endforeach()

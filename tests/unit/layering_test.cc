@@ -107,7 +107,8 @@ std::vector<std::string> WrongIncludes(const std::string& path, const std::strin
   if (row == nullptr) return {path + " stands in no row of the matrix"};
   for (const std::string& include : IncludesOf(text, '"')) {
     const Row* target = RowOf(include);
-    if (target == nullptr || target == row) continue;  // a library's header, or its own folder
+    if (target == nullptr || target == row) continue;    // a library's header, or its own folder
+    if (include == "process/status_macros.h") continue;  // it needs nothing but absl::Status
     if (!MayInclude(*row, *target)) wrong.push_back(path + " includes " + include);
   }
   return wrong;

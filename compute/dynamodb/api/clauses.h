@@ -1,0 +1,29 @@
+// A request's expressions, or the legacy parameters that stand for them.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/expressions/update.h"
+#include "compute/dynamodb/values/json_reader.h"
+
+namespace hexad::dynamodb {
+
+struct Clauses {
+  Expression condition;  // or filter
+  Expression key_condition;
+  Update update;
+  std::vector<Path> projection;  // empty: the whole item
+
+  Item Projected(Item item) const {
+    return projection.empty() ? std::move(item) : Project(item, projection);
+  }
+};
+
+enum class ClauseSet : uint8_t { kGet, kWrite, kUpdate, kQuery, kScan };
+
+absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set);
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,34 @@
+// The operations that Hexad has, by name.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/api/plan.h"
+
+namespace hexad::dynamodb {
+
+struct Operation {
+  enum class Kind : uint8_t {
+    kRead,
+    kWrite,
+    kFreeingWrite,  // also allowed while the disks are full
+  };
+
+  std::string_view name;
+  Kind kind = Kind::kRead;
+  absl::StatusOr<Plan> (*plan)(const Request&) = nullptr;
+
+  absl::StatusOr<Plan> Prepare(std::string_view body, const std::string& region) const;
+};
+
+std::span<const Operation> AllOperations();
+// `target` is the header X-Amz-Target.
+absl::StatusOr<const Operation*> FindOperation(std::string_view target);
+// The body of an error's response. REQUIRES: it has a type.
+std::string ErrorBody(const absl::Status& error);
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,25 @@
+// Each operation has two phases. The first validates the request, without any lock or page, and
+// returns a plan. The plan runs on a snapshot, perhaps more than once, and returns the response.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/tables/store.h"
+#include "compute/dynamodb/values/json_reader.h"
+
+namespace hexad::dynamodb {
+
+// It keeps no view of the request.
+using Plan = std::function<absl::StatusOr<std::string>(Store&)>;
+
+struct Request {
+  Json json;
+  std::string region;  // of its signature. It only appears in ARNs.
+
+  Json operator[](std::string_view name) const { return json[name]; }
+};
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,110 @@
+#include "compute/dynamodb/api/table_description.h"
+
+#include "absl/strings/escaping.h"
+#include "compute/dynamodb/api/names.h"
+#include "compute/dynamodb/values/error.h"
+#include "process/status_macros.h"
+
+namespace hexad::dynamodb {
+namespace {
+
+void WriteThroughput(JsonWriter& out, Throughput throughput) {
+  out.Object("ProvisionedThroughput").Number("NumberOfDecreasesToday", 0);
+  out.Number("ReadCapacityUnits", throughput.reads)
+      .Number("WriteCapacityUnits", throughput.writes)
+      .End();
+}
+
+void WriteProjection(JsonWriter& out, const Index& index) {
+  out.Object("Projection");
+  if (index.included.empty()) {
+    out.Text("ProjectionType", index.projects_all ? "ALL" : "KEYS_ONLY").End();
+    return;
+  }
+  out.Text("ProjectionType", "INCLUDE").Array("NonKeyAttributes");
+  for (const std::string& name : index.included) out.Text({}, name);
+  out.End().End();
+}
+
+absl::Status WriteIndex(JsonWriter& out, Store& store, const Index& index,
+                        std::string_view table_arn) {
+  ASSIGN_OR_RETURN(const Tree::Counts counts, store.tree(index.root).ReadCounts());
+  out.Object()
+      .Text("IndexName", index.name)
+      .Text("IndexArn", Concat(table_arn, "/index/", index.name));
+  out.Number("ItemCount", counts.items).Number("IndexSizeBytes", counts.bytes);
+  WriteKeySchema(out, index.key);
+  WriteProjection(out, index);
+  if (index.kind == Index::Kind::kGlobal)
+    WriteThroughput(out.Text("IndexStatus", index.is_filling ? "CREATING" : "ACTIVE"),
+                    index.throughput);
+  if (index.is_filling) out.Bool("Backfilling", true);
+  out.End();
+  return absl::OkStatus();
+}
+
+std::string TableId(const Table& table) {
+  std::string id = absl::BytesToHexString(KeyHash(Concat(table.name, "/", table.created_ms)));
+  for (const size_t at : {8U, 13U, 18U, 23U}) id.insert(at, 1, '-');
+  return id;
+}
+
+}  // namespace
+
+void WriteKeySchema(JsonWriter& out, const KeySchema& schema) {
+  out.Array("KeySchema");
+  for (const KeyAttribute& attribute : schema) {
+    out.Object().Text("AttributeName", attribute.name);
+    out.Text("KeyType", attribute.is_sort_key ? "RANGE" : "HASH").End();
+  }
+  out.End();
+}
+
+std::map<std::string, Type> KeyAttributesOf(const Table& table) {
+  std::map<std::string, Type> types;
+  for (const KeyAttribute& attribute : table.key) types[attribute.name] = attribute.type;
+  for (const Index& index : table.indexes) {
+    if (index.kind == Index::Kind::kExpiry) continue;
+    for (const KeyAttribute& attribute : index.key) types[attribute.name] = attribute.type;
+  }
+  return types;
+}
+
+absl::StatusOr<std::string> DescribeTable(Store& store, const Table& table, std::string_view status,
+                                          std::string_view region) {
+  ASSIGN_OR_RETURN(const Tree::Counts counts, store.tree(table.root).ReadCounts());
+  const std::string arn = TableArn(region, table.name);
+  JsonWriter out;
+  out.Text("TableName", table.name).Text("TableArn", arn).Text("TableId", TableId(table));
+  out.Text("TableStatus", status).Time("CreationDateTime", table.created_ms);
+  out.Number("ItemCount", counts.items).Number("TableSizeBytes", counts.bytes);
+  out.Bool("DeletionProtectionEnabled", table.is_protected).Array("AttributeDefinitions");
+  for (const auto& [name, type] : KeyAttributesOf(table))
+    out.Object().Text("AttributeName", name).Text("AttributeType", NameOf(type)).End();
+  WriteKeySchema(out.End(), table.key);
+  WriteThroughput(out, table.throughput);
+  out.Object("BillingModeSummary")
+      .Text("BillingMode", table.throughput.reads == 0 ? "PAY_PER_REQUEST" : "PROVISIONED")
+      .End();
+  if (!table.table_class.empty())
+    out.Object("TableClassSummary").Text("TableClass", table.table_class).End();
+  for (const Index::Kind kind : {Index::Kind::kGlobal, Index::Kind::kLocal}) {
+    if (table.CountIndexes(kind) == 0) continue;
+    out.Array(kind == Index::Kind::kLocal ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
+    for (const Index& index : table.indexes) {
+      if (index.kind == kind) RETURN_IF_ERROR(WriteIndex(out, store, index, arn));
+    }
+    out.End();
+  }
+  const Stream& stream = table.stream;
+  if (stream.root != 0)
+    out.Text("LatestStreamArn", StreamArn(region, stream))
+        .Text("LatestStreamLabel", StreamLabel(stream));
+  if (stream.is_open())
+    out.Object("StreamSpecification")
+        .Bool("StreamEnabled", true)
+        .Text("StreamViewType", ViewTypeOf(stream));
+  return out.Finish();
+}
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,21 @@
+// Describes a table in a response.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/tables/store.h"
+#include "compute/dynamodb/values/json_writer.h"
+
+namespace hexad::dynamodb {
+
+void WriteKeySchema(JsonWriter& out, const KeySchema& schema);
+// The key attributes of the table and its indexes, with their types.
+std::map<std::string, Type> KeyAttributesOf(const Table& table);
+// A JSON object.
+absl::StatusOr<std::string> DescribeTable(Store& store, const Table& table, std::string_view status,
+                                          std::string_view region);
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,66 @@
+#include "compute/dynamodb/host/snapshot_pages.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <utility>
+
+#include "compute/core/page_difference.h"
+#include "process/baton.h"
+#include "process/status_macros.h"
+
+namespace hexad::dynamodb {
+namespace {
+
+using PageResults = std::vector<absl::StatusOr<compute::PageSnapshot>>;
+
+// A request that reads more is no longer short.
+constexpr size_t kShortRequestPages = 64;
+
+PageResults ReadTogether(compute::Volume& volume, std::span<const PageId> pages, Lsn read_point) {
+  const auto promise = std::make_shared<std::promise<PageResults>>();
+  auto results = promise->get_future();
+  volume.ReadPages(std::vector<PageNo>(pages.begin(), pages.end()), read_point,
+                   [promise](PageResults read) { promise->set_value(std::move(read)); });
+  if (results.wait_for(std::chrono::seconds(0)) != std::future_status::ready) process::PassBaton();
+  return results.get();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> SnapshotPages::Read(std::span<const PageId> pages) {
+  if (database_.page_size() != kTablePageBytes)
+    return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
+  compute::Volume& volume = database_.volume();
+  if (pages_read_ += pages.size(); pages_read_ > kShortRequestPages) process::PassBaton();
+  const auto is_cached = [&](PageId page) { return volume.IsCached(PageNo(page)); };
+  if (misses_ != nullptr && !std::ranges::all_of(pages, is_cached)) ++*misses_;
+  // For a snapshot above the durable point, this only fills the cache.
+  const Lsn durable = snapshot_.view->read_point();
+  PageResults together = pages.size() > 1 ? ReadTogether(volume, pages, durable) : PageResults();
+  std::vector<std::string> read(pages.size());
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (i < together.size() && together[i].ok() && durable == snapshot_.read_point) {
+      read[i] = std::move(together[i]->page);
+    } else {
+      ASSIGN_OR_RETURN(read[i], database_.Read(PageNo(pages[i]), snapshot_));
+    }
+  }
+  return read;
+}
+
+compute::Mtr LogChanges(std::vector<Pager::Change> changes, compute::WriteWindow& window) {
+  static const std::string kZeroPage(kTablePageBytes, '\0');
+  compute::Mtr mtr(kTablePageBytes);
+  for (auto& [id, before, now] : changes) {
+    const PageNo page(id);
+    // The commit then need not read a new page, and the nodes drop a freed one.
+    if (before == kZeroPage || now == kZeroPage) mtr.Clear(page);
+    if (now != kZeroPage) compute::WriteDifference(page, before, now, mtr);
+    window.Put(page, {std::move(before), std::move(now)});
+  }
+  return mtr;
+}
+
+}  // namespace hexad::dynamodb

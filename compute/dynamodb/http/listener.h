@@ -1,0 +1,41 @@
+// Accepts HTTP connections on a loopback address, and closes those whose clients are too slow.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/http/connection.h"
+
+namespace hexad::dynamodb {
+
+// REQUIRES: the threads of `io` have ended before this does.
+class HttpListener {
+ public:
+  static constexpr size_t kMaxConnections = 4096;
+
+  HttpListener(asio::io_context& io, HttpHandler handler, uint64_t first_request_id)
+      : io_(io), context_{std::move(handler), first_request_id}, acceptor_(asio::make_strand(io)) {}
+
+  // Returns the port.
+  absl::StatusOr<int> Listen(const std::string& address);
+  // Closes all connections. Thread-safe.
+  void Stop();
+
+ private:
+  void Accept();
+  void Sweep();
+
+  asio::io_context& io_;
+  HttpContext context_;
+  // The rest belongs to the acceptor's strand.
+  asio::ip::tcp::acceptor acceptor_;
+  asio::steady_timer sweep_timer_{acceptor_.get_executor()};
+  std::vector<std::weak_ptr<HttpConnection>> connections_;
+  bool is_accepting_ = false;  // otherwise the next sweep tries again
+};
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,36 @@
+// Runs the jobs of all open volumes in turn, one step at a time. An idle volume commits nothing.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/server/table_volumes.h"
+#include "compute/dynamodb/tables/jobs.h"
+
+namespace hexad::dynamodb {
+
+class JobThread {
+ public:
+  explicit JobThread(TableVolumes& volumes);
+
+ private:
+  struct DueJob {
+    std::string volume;
+    std::shared_ptr<TableVolume> tables;
+    Job job;
+  };
+
+  void Run(const std::stop_token& stop);
+  std::vector<DueJob> FindDueJobs();
+  bool Step(const DueJob& due);
+  void Warn(const std::string& volume, const absl::Status& status);
+
+  TableVolumes& volumes_;
+  Instant next_warning_;
+  std::jthread thread_;
+};
+
+}  // namespace hexad::dynamodb

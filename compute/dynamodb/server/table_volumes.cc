@@ -1,0 +1,87 @@
+#include "compute/dynamodb/server/table_volumes.h"
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "compute/dynamodb/values/error.h"
+#include "compute/io/clocks.h"
+#include "process/baton.h"
+#include "process/status_macros.h"
+
+namespace hexad::dynamodb {
+namespace {
+
+constexpr Duration kOpenTimeout = Duration::Seconds(10);
+
+absl::StatusOr<bool> HoldsTables(compute::Volume& volume) {
+  if (volume.page_size() != kTablePageBytes) return false;
+  const auto view = volume.PinReadPoint();
+  ASSIGN_OR_RETURN(const compute::PageSnapshot first,
+                   volume.ReadPage(PageNo(0), view->read_point()));
+  return first.page.starts_with(kTablesMagic);
+}
+
+}  // namespace
+
+std::shared_ptr<TableVolume> TableVolumes::Wrap(const std::string& name,
+                                                std::shared_ptr<compute::Volume> volume) {
+  std::shared_ptr<TableVolume> replaced;  // closing it takes a while, so it ends after the lock
+  const absl::MutexLock lock(&mutex_);
+  std::shared_ptr<TableVolume>& known = by_name_[name];
+  if (known == nullptr || &known->database().volume() != volume.get()) {
+    replaced = std::exchange(
+        known, std::make_shared<TableVolume>(std::make_shared<compute::Database>(std::move(volume)),
+                                             environment_));
+  }
+  return known;
+}
+
+absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::string& name) {
+  const size_t at = name.find('@');
+  const std::string volume_name = name.substr(0, at);
+  uint64_t lsn = 0;
+  if (!quorum::CheckVolumeName(volume_name).ok() ||
+      (at != std::string::npos && !absl::SimpleAtoi(name.substr(at + 1), &lsn))) {
+    return Invalid("The URL's path must be /VOLUME or /VOLUME@LSN; hexad dynamodb prints it");
+  }
+  if (absl::IsNotFound(volumes_.Find(volume_name).status())) {
+    process::PassBaton();
+    ASSIGN_OR_RETURN(const auto read_only, volumes_.Look(volume_name));
+    ASSIGN_OR_RETURN(const bool holds_tables, HoldsTables(*read_only));
+    if (!holds_tables) return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
+  }
+  ASSIGN_OR_RETURN(auto volume,
+                   volumes_.Serve(volume_name, compute::MonotonicNow() + kOpenTimeout));
+  if (at == std::string::npos) return Wrap(name, std::move(volume));
+  ASSIGN_OR_RETURN(auto past, compute::Database::AsOf(std::move(volume), Lsn(lsn)));
+  return std::make_shared<TableVolume>(std::move(past), environment_);
+}
+
+std::map<std::string, std::shared_ptr<TableVolume>> TableVolumes::Writable() {
+  std::map<std::string, std::shared_ptr<TableVolume>> writable;
+  for (const auto& [name, volume] : volumes_.All()) {
+    if (volume->page_size() != kTablePageBytes ||
+        volume->Status().mode != compute::VolumeMode::kReadWrite)
+      continue;
+    // Whoever uses an unreadable one gets its error.
+    if (HoldsTables(*volume).value_or(true)) writable[name] = Wrap(name, volume);
+  }
+  return writable;
+}
+
+void TableVolumes::Tidy() {
+  std::vector<std::shared_ptr<TableVolume>> idle;
+  const absl::MutexLock lock(&mutex_);
+  for (auto& [name, tables] : by_name_) {
+    if (tables.use_count() > 1) continue;
+    // A new one would have to wait for the commits that only this one can read.
+    const compute::Database& database = tables->database();
+    if (database.has_volume_alone() || database.volume().newest() == database.volume().vdl())
+      idle.push_back(std::exchange(tables, nullptr));
+  }
+  std::erase_if(by_name_, [](const auto& entry) { return entry.second == nullptr; });
+}
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,110 @@
+#include "compute/dynamodb/tables/items.h"
+
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "compute/dynamodb/tables/stream_log.h"
+#include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/number.h"
+#include "process/status_macros.h"
+
+namespace hexad::dynamodb {
+namespace {
+
+// Half of an MTR's limit, which leaves room for the rest of the commit and for one more item.
+constexpr size_t kMaxEditedBytes = size_t{32} << 20;
+
+uint64_t UnitsToWrite(size_t bytes) { return std::max<size_t>((bytes + 1023) / 1024, 1); }
+
+Tree::Counts CountsOf(const Item& item) { return {Exists(item) ? 1U : 0U, ItemSize(item)}; }
+
+// In whole seconds, rounded up.
+std::optional<IndexEntry> ExpiryEntry(const Value* time, std::string_view table_key) {
+  if (time == nullptr || time->type != Type::kNumber) return std::nullopt;
+  const std::string text = FormatNumber(time->bytes);
+  const size_t point = text.find('.');
+  uint64_t seconds = 0;
+  if (!absl::SimpleAtoi(text.substr(0, point), &seconds)) return std::nullopt;
+  return IndexEntry{
+      Concat(OrderedInteger(seconds + (point == std::string::npos ? 0 : 1)), table_key), {}};
+}
+
+StreamRecord::Event EventOf(const ItemChange& change) {
+  using Event = StreamRecord::Event;
+  if (Exists(change.after)) return Exists(change.before) ? Event::kModify : Event::kInsert;
+  return change.is_expiry ? Event::kExpire : Event::kRemove;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<IndexEntry>> EntryOf(const Table& table, const Index& index,
+                                                  std::string_view table_key, const Item& item) {
+  if (index.kind == Index::Kind::kExpiry)
+    return ExpiryEntry(item.Find(index.key.front().name), table_key);
+  const auto located = TreeKey(index.key, item);
+  if (!located.ok())
+    return Invalid("Index ", index.name, ": ", std::string(located.status().message()));
+  const std::optional<std::string>& key = *located;
+  if (!key.has_value()) return std::nullopt;
+  IndexEntry entry{*key + KeyHash(table_key), {}};
+  for (const Value& attribute : item.elements) {
+    if (table.Projects(index, attribute.name)) entry.projection.elements.push_back(attribute);
+  }
+  return entry;
+}
+
+absl::StatusOr<Item> ReadItem(Store& store, const Table& table, std::string_view key) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> stored, store.tree(table.root).Get(key));
+  return stored.has_value() ? DecodeItem(*stored) : Item();
+}
+
+absl::StatusOr<uint64_t> UpdateIndex(Store& store, const Table& table, const Index& index,
+                                     const ItemChange& change) {
+  if (store.pager().edited_bytes() > kMaxEditedBytes)
+    return Invalid("With its index entries, the request changes more than 32 MiB; split it");
+  const auto old = EntryOf(table, index, change.key, change.before).value_or(std::nullopt);
+  const auto computed = EntryOf(table, index, change.key, change.after);
+  // An invalid key may stay as it was.
+  if (!computed.ok() && KeyOf(index.key, change.before) != KeyOf(index.key, change.after))
+    return computed.status();
+  const auto entry = computed.value_or(std::nullopt);
+  const bool stays = old.has_value() && entry.has_value() && old->key == entry->key;
+  if (stays && old->projection == entry->projection) return 0;
+  const Tree::Counts removed = old.has_value() ? CountsOf(old->projection) : Tree::Counts();
+  Tree tree = store.tree(index.root);
+  uint64_t units = 0;
+  if (old.has_value() && !stays) {
+    ASSIGN_OR_RETURN(const bool existed, tree.Erase(old->key));
+    if (existed) RETURN_IF_ERROR(tree.ChangeCounts(removed, {}));
+    units = UnitsToWrite(removed.bytes);
+  }
+  if (!entry.has_value()) return units;
+  const Tree::Counts added = CountsOf(entry->projection);
+  const Tree::Counts replaced = stays ? removed : added;
+  ASSIGN_OR_RETURN(const bool existed, tree.Put(entry->key, EncodeItem(entry->projection)));
+  RETURN_IF_ERROR(tree.ChangeCounts(existed ? replaced : Tree::Counts(), added));
+  return units + UnitsToWrite(std::max(added.bytes, replaced.bytes));
+}
+
+absl::StatusOr<WriteUnits> ApplyChange(Store& store, const Table& table, const ItemChange& change) {
+  const Tree::Counts removed = CountsOf(change.before);
+  const Tree::Counts added = CountsOf(change.after);
+  WriteUnits units = {{"", UnitsToWrite(std::max(removed.bytes, added.bytes))}};
+  if (change.before == change.after) return units;
+  Tree tree = store.tree(table.root);
+  ASSIGN_OR_RETURN(const bool existed, Exists(change.after)
+                                           ? tree.Put(change.key, EncodeItem(change.after))
+                                           : tree.Erase(change.key));
+  if (existed != Exists(change.before)) return DamagedPage(table.root);
+  RETURN_IF_ERROR(tree.ChangeCounts(removed, added));
+  for (const Index& index : table.indexes) {
+    ASSIGN_OR_RETURN(const uint64_t used, UpdateIndex(store, table, index, change));
+    if (used > 0 && index.kind != Index::Kind::kExpiry) units[index.name] = used;
+  }
+  if (table.stream.is_open())
+    RETURN_IF_ERROR(
+        StreamLog(store, table.stream).Append(EventOf(change), change.before, change.after));
+  return units;
+}
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,72 @@
+#include "compute/dynamodb/tables/store.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "compute/dynamodb/tables/record.h"
+#include "compute/dynamodb/values/error.h"
+#include "process/status_macros.h"
+#include "quorum/base/check.h"
+
+namespace hexad::dynamodb {
+
+absl::StatusOr<Table> DecodeTable(std::string_view stored) {
+  ASSIGN_OR_RETURN(Table table, DecodeRecord<Table>(stored));
+  const auto is_valid = [](const auto& part) {
+    return !part.key.empty() && !part.key.front().is_sort_key && part.root > Store::kDropped;
+  };
+  if (is_valid(table) && std::ranges::all_of(table.indexes, is_valid)) return table;
+  return DamagedPage(Store::kTables);
+}
+
+absl::Status Store::Format() {
+  pager_.Format();
+  for (PageId expected = kTables; expected <= kDropped; ++expected) {
+    ASSIGN_OR_RETURN(const PageId root, Tree::Create(pager_));
+    INVARIANT(root == expected);
+  }
+  pager_.Keep();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Store::Run(
+    absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request) {
+  RETURN_IF_ERROR(pager_.CheckFormat());
+  auto result = request(*this);
+  if (result.ok()) {
+    pager_.Keep();
+  } else {
+    pager_.Undo();
+    tables_.clear();
+  }
+  return result;
+}
+
+absl::StatusOr<const Table*> Store::FindTable(const std::string& name) {
+  if (const auto known = tables_.find(name); known != tables_.end()) return &known->second;
+  ASSIGN_OR_RETURN(const std::optional<std::string> stored, tree(kTables).Get(name));
+  if (!stored.has_value())
+    return ApiError(kNotFoundError, Concat("Table ", Quote(name), " was not found in this volume"));
+  ASSIGN_OR_RETURN(Table table, DecodeTable(*stored));
+  return &(tables_[name] = std::move(table));
+}
+
+absl::Status Store::SaveTable(const Table& table) {
+  tables_[table.name] = table;
+  ASSIGN_OR_RETURN(const bool existed, tree(kTables).Put(table.name, EncodeRecord(table)));
+  return existed ? absl::OkStatus() : tree(kTables).ChangeCounts({}, {1, 0});
+}
+
+absl::Status Store::EraseTable(const std::string& name) {
+  RETURN_IF_ERROR(tree(kTables).Erase(name).status());
+  RETURN_IF_ERROR(tree(kTags).Erase(name).status());
+  tables_.erase(name);
+  return tree(kTables).ChangeCounts({1, 0}, {});
+}
+
+absl::Status Store::DropTree(PageId root) {
+  return tree(kDropped).Put(OrderedInteger(root), "").status();
+}
+
+}  // namespace hexad::dynamodb

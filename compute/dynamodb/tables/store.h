@@ -1,0 +1,55 @@
+// A volume's tables as one read or one commit sees them, and the catalog that lists them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/tables/table.h"
+#include "compute/dynamodb/tree/tree.h"
+
+namespace hexad::dynamodb {
+
+class Store {
+ public:
+  // The trees that every volume has.
+  static constexpr PageId kTables = 1;   // name -> Table
+  static constexpr PageId kTags = 2;     // table's name -> its tags
+  static constexpr PageId kStreams = 3;  // StreamKey -> Stream
+  static constexpr PageId kTokens = 4;   // tokens.h
+  static constexpr PageId kDropped = 5;  // the roots of trees whose pages are not all free yet
+
+  // `tag` tells this commit's stream records from those of another history.
+  Store(PageSource& source, uint64_t now_ms, uint32_t tag)
+      : pager_(source), now_ms_(now_ms), tag_(tag) {}
+
+  // REQUIRES: the volume is empty.
+  absl::Status Format();
+  // Runs one request. If it fails, it has changed nothing.
+  absl::StatusOr<std::string> Run(absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request);
+
+  Pager& pager() { return pager_; }
+  Tree tree(PageId root) { return {pager_, root}; }
+  uint64_t now_ms() const { return now_ms_; }
+  uint32_t tag() const { return tag_; }
+
+  // Valid until the request ends, or saves or erases that table.
+  absl::StatusOr<const Table*> FindTable(const std::string& name);
+  absl::Status SaveTable(const Table& table);
+  absl::Status EraseTable(const std::string& name);
+  // A job frees its pages. REQUIRES: nothing refers to it any more.
+  absl::Status DropTree(PageId root);
+
+ private:
+  Pager pager_;
+  const uint64_t now_ms_;
+  const uint32_t tag_;
+  std::map<std::string, Table> tables_;  // a cache of kTables
+};
+
+absl::StatusOr<Table> DecodeTable(std::string_view stored);
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,43 @@
+#include "compute/dynamodb/tables/table.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "compute/dynamodb/values/error.h"
+#include "process/status_macros.h"
+
+namespace hexad::dynamodb {
+
+const Index* Table::FindIndex(std::string_view index_name) const {
+  const auto found = std::ranges::find(indexes, index_name, &Index::name);
+  return found == indexes.end() ? nullptr : &*found;
+}
+
+size_t Table::CountIndexes(Index::Kind kind) const {
+  return static_cast<size_t>(std::ranges::count(indexes, kind, &Index::kind));
+}
+
+bool Table::Projects(const Index& index, std::string_view attribute) const {
+  return index.projects_all || FindAttribute(key, attribute) != nullptr ||
+         FindAttribute(index.key, attribute) != nullptr ||
+         std::ranges::count(index.included, attribute) > 0;
+}
+
+absl::StatusOr<std::string> Table::LocateItem(const Item& item) const {
+  ASSIGN_OR_RETURN(std::optional<std::string> located, TreeKey(key, item));
+  if (located.has_value()) return *std::move(located);
+  const KeyAttribute& missing = item.Find(key.front().name) == nullptr ? key.front() : key.back();
+  return Invalid("The key ", Quote(missing.name), " is missing; the schema of table ", name,
+                 " requires it");
+}
+
+absl::StatusOr<std::string> Table::LocateKey(const Item& given) const {
+  for (const Value& attribute : given.elements) {
+    if (FindAttribute(key, attribute.name) == nullptr)
+      return Invalid(Quote(attribute.name), " is not in the key schema of table ", name);
+  }
+  return LocateItem(given);
+}
+
+}  // namespace hexad::dynamodb

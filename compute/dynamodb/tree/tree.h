@@ -1,0 +1,89 @@
+// A B+ tree of byte strings with a fixed root page. It is built to write little log: a split copies
+// half a node, and nodes are freed when they are empty but never merged.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/tree/node.h"
+
+namespace hexad::dynamodb {
+
+struct KeyRange {
+  std::string from = {};
+  std::string to = {};  // exclusive; empty: no end
+  bool backward = false;
+  size_t read_ahead = 4;  // leaves in the first call; it doubles up to kMaxReadAhead
+
+  static constexpr size_t kMaxReadAhead = 64;
+  static KeyRange WithPrefix(std::string_view prefix);
+  bool Contains(std::string_view key) const { return key >= from && (to.empty() || key < to); }
+  // Leaves what follows `key` in the range's direction. REQUIRES: Contains(key), which is not empty.
+  void ResumeAfter(const std::string& key);
+};
+
+// After an error, the pager's changes must be undone.
+class Tree {
+ public:
+  struct Entry {
+    std::string key;
+    std::string value;
+  };
+  // Kept in the root for the tree's user.
+  struct Counts {
+    uint64_t items = 0;
+    uint64_t bytes = 0;
+  };
+  // Returns whether to continue. It must not change this tree.
+  using Visitor =
+      absl::FunctionRef<absl::StatusOr<bool>(std::string_view key, std::string_view value)>;
+
+  static absl::StatusOr<PageId> Create(Pager& pager);
+  Tree(Pager& pager, PageId root) : pager_(pager), root_(root) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(std::string_view key);
+  // Returns false if the visitor stopped it.
+  absl::StatusOr<bool> Scan(KeyRange range, Visitor visit);
+  // From the second entry on, it stops early if the values exceed a megabyte.
+  absl::StatusOr<std::vector<Entry>> List(KeyRange range, size_t limit);
+
+  // Both return whether the key existed.
+  absl::StatusOr<bool> Put(std::string_view key, std::string_view value);
+  absl::StatusOr<bool> Erase(std::string_view key);
+  // Frees the first leaf or one large value. Returns true once it has freed the root.
+  absl::StatusOr<bool> DropSome();
+
+  absl::StatusOr<Counts> ReadCounts();
+  absl::Status ChangeCounts(Counts removed, Counts added);
+
+ private:
+  struct Step {
+    PageId page;
+    Node node;
+    size_t index;
+
+    bool IsAt(std::string_view key) const {
+      return index < node.size() && node.At(index).key == key;
+    }
+  };
+  using Steps = std::vector<Step>;  // from the root
+
+  absl::StatusOr<Node> ReadNode(PageId page, size_t depth);
+  absl::StatusOr<Steps> Descend(std::string_view key);
+  absl::StatusOr<bool> ScanNode(Node node, size_t depth, KeyRange& range, Visitor visit);
+  absl::Status Insert(Steps& steps, const Cell& cell);
+  absl::Status GrowRoot(Steps& steps);
+  absl::Status Split(Steps& steps, NodeKind kind, std::span<const Cell> cells);
+  absl::Status EraseAt(Steps& steps);
+
+  Pager& pager_;
+  const PageId root_;
+};
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,19 @@
+// Values in DynamoDB JSON, such as {"N": "1.5"}.
+#pragma once
+
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "compute/dynamodb/values/json_reader.h"
+#include "compute/dynamodb/values/json_writer.h"
+#include "compute/dynamodb/values/value.h"
+
+namespace hexad::dynamodb {
+
+absl::StatusOr<Value> ParseValue(Json json);
+// Also checks an item's limits.
+absl::StatusOr<Item> ParseItem(Json json);
+// Also writes an empty one.
+void WriteItem(JsonWriter& out, std::string_view name, const Item& item);
+
+}  // namespace hexad::dynamodb
