@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
 #include "control/upgrade.h"
+#include "launcher/dynamodb/addresses.h"
 #include "launcher/faults.h"
 #include "launcher/record_json.h"
 #include "launcher/replicas/sql_replicas.h"
@@ -11,6 +12,7 @@
 #include "launcher/starter.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
@@ -118,6 +120,7 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   }
   if (absl::Status stopped = launcher.Stop(removed); !stopped.ok()) return stopped;
   record.standbys = *std::move(standbys);
+  if (!record.dynamodb.empty()) RETURN_IF_ERROR(AssignDynamodbAddresses(record));
   absl::Status done = launcher.Save(record);
   if (done.ok()) done = launcher.dir().WriteComputesFile();
   if (done.ok() && launcher.StateOf(kRelay) != ProcessState::kDown) done = RenewLinks(launcher);
@@ -174,8 +177,12 @@ absl::Status StartSqlReplicas(Launcher& launcher) {
     launcher.Add(std::move(level));
     return absl::OkStatus();
   }
-  absl::Status started = down.empty() ? absl::OkStatus() : launcher.StartEach(down);
-  if (!started.ok()) return started;
+  return down.empty() ? absl::OkStatus() : launcher.StartEach(down);
+}
+
+absl::Status StartEndpointOfComputes(Launcher& launcher) {
+  const bool is_needed = !launcher.record().replicas.empty() || !launcher.record().dynamodb.empty();
+  if (!is_needed || NodesIn(launcher, ProcessState::kUp).empty()) return absl::OkStatus();
   absl::Status listens = StartEndpoint(launcher, kCompute);
   if (absl::IsCancelled(listens)) return listens;
   if (!listens.ok()) launcher.Add(std::move(listens));
@@ -224,7 +231,8 @@ absl::Status StartWhatIsDown(Launcher& launcher) {
   if (absl::Status started = StartNodes(launcher); !started.ok()) return started;
   if (absl::Status started = StartCompute(launcher); !started.ok()) return started;
   if (absl::Status started = StartStandbys(launcher); !started.ok()) return started;
-  return StartSqlReplicas(launcher);
+  RETURN_IF_ERROR(StartSqlReplicas(launcher));
+  return StartEndpointOfComputes(launcher);
 }
 
 }  // namespace

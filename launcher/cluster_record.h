@@ -82,6 +82,11 @@ struct Deployment {
 // first node is told: an interrupted forming is completed with the same id.
 enum class Forming { kFresh, kForming, kFormed };
 
+struct ListenerRecord {
+  std::string process;
+  std::string address;
+};
+
 struct ClusterRecord {
   int format = 0;  // of the file that it was read from; 0: of none
   int port_block = 0;
@@ -108,6 +113,8 @@ struct ClusterRecord {
   std::string reader_sql = {};               // leads to them; empty without any
 
   bool three_copies = false;  // new volumes get a quorum of 2 of 3, unless they name one
+  // Of the endpoint, which clients use, and of each compute. Empty until the first `hexad dynamodb`.
+  std::vector<ListenerRecord> dynamodb = {};
 
   // systemd runs the processes on other machines, and this is the administrator's directory.
   bool on_hosts() const { return !deployment.hosts.empty(); }

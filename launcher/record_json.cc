@@ -54,6 +54,11 @@ void ComputeRecordFields(JsonValue json, ComputeRecord& compute) {
   json.Field("sql", compute.sql);
 }
 
+void ListenerFields(JsonValue json, ListenerRecord& listener) {
+  json.Field("process", listener.process);
+  json.Field("address", listener.address);
+}
+
 void RosterNodeFields(JsonValue json, quorum::RosterNode& seat) {
   json.Field("id", seat.node);
   json.Field("az", seat.az);
@@ -114,6 +119,7 @@ void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
   json.OmittedIfEmpty("replicas", record.replicas, ListOf(ComputeRecordFields<false>));
   if (!record.replicas.empty()) json.Field("reader_sql", record.reader_sql);
   if (json.is_reading() || record.three_copies) json.Defaulted("three_copies", record.three_copies);
+  json.OmittedIfEmpty("dynamodb", record.dynamodb, ListOf(ListenerFields));
   json.OmittedIfEmpty("founders", record.founders, ListOf(NodeRecordFields));
   json.OmittedIfEmpty("roster", record.roster, ListOf(RosterNodeFields));
   if (record.format == kHostsRecordFormat) {

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/base/wait.h"
+#include "launcher/dynamodb/addresses.h"
 #include "launcher/faults.h"
 #include "launcher/machine/restart_loop.h"
 #include "launcher/machine/runner_name.h"
@@ -50,6 +51,9 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
   if (launcher.record().repair_after_ms != 0) {
     command.insert(command.end(),
                    {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
+  }
+  if (const auto address = DynamodbAddressOf(launcher.record(), compute.id); !address.empty()) {
+    command.insert(command.end(), {"--dynamodb", address});
   }
   if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
   return command;

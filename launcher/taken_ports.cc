@@ -53,6 +53,9 @@ std::vector<Door> DoorsOf(PortOwners& record) {
   if (!record.reader_sql.empty()) {
     doors.push_back({kEndpoint, "the reader address of SQL", &record.reader_sql});
   }
+  for (ListenerRecord& listener : record.dynamodb) {
+    doors.push_back({listener.process, "DynamoDB of " + listener.process, &listener.address});
+  }
   doors.push_back({kBench, "the metrics of the bench", &record.bench_metrics});
   const auto listener = [&](const std::string& volume) {
     return record.behind_endpoint.contains(volume) ? kEndpoint : volume;

@@ -108,6 +108,8 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"wipe", OnHosts::kWipe},
     {"sql", OnHosts::kReplaced, "postgres",
      "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
+    {"dynamodb", OnHosts::kReplaced, "up --dir lab",
+     "its API checks no credentials, so it listens only on loopback"},
     {"cut", OnHosts::kReplaced, kTestCluster},
     {"slow", OnHosts::kReplaced, kTestCluster},
     {"heal", OnHosts::kReplaced, kTestCluster},

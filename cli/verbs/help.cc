@@ -38,7 +38,7 @@ std::vector<HelpGroup> HelpGroups() {
         "hexad postgres pr-17 --pause-after 5m", "hexad postgres shop --stop",
         "hexad postgres shop --upgrade 18", "hexad mariadb wiki --port 3307",
         "hexad mysql blog --bin /opt/mysql/bin", "hexad redis cache",
-        "hexad redis carts --shards 3", "hexad serve shop", "hexad runner",
+        "hexad redis carts --shards 3", "hexad dynamodb shop", "hexad serve shop", "hexad runner",
         "hexad sql \"select 1\"", "hexad sql main --at -30s -c \"select count(*) from orders\"",
         "hexad sqlite main --at -30s"}},
       {"Work with volumes and files",

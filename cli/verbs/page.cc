@@ -12,6 +12,7 @@
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "compute/dynamodb/tree/pager.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/base/wait.h"
@@ -66,10 +67,14 @@ absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std:
   auto view = control::VolumeView::Of(launcher.cluster(), volume);
   if (!view.ok() || view->state().vdl() == 0) return view.status();
   const auto first = view->ReadPage(0, 0);
-  if (!first.ok() || !first->data().starts_with("SQLite format 3")) return first.status();
-  return control::Refused({absl::StrCat("volume ", volume, " holds an SQL database"),
-                           "writing to one of its pages would corrupt it",
-                           "use another volume; to override, add --force"});
+  if (!first.ok()) return first.status();
+  const bool is_sql = first->data().starts_with("SQLite format 3");
+  if (!is_sql && !first->data().starts_with(dynamodb::kTablesMagic)) return absl::OkStatus();
+  return control::Refused(
+      {absl::StrCat("volume ", volume,
+                    is_sql ? " holds an SQL database" : " holds DynamoDB tables"),
+       "writing to one of its pages would corrupt it",
+       "use another volume; to override, add --force"});
 }
 
 // The compute has the volume open: it is its writer.

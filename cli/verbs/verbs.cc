@@ -5,6 +5,7 @@
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/commands.h"
+#include "cli/servers/dynamodb.h"
 #include "cli/verbs/inner_verb.h"
 
 namespace hexad::cli {
@@ -35,6 +36,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddBackup(app, session);
   AddRestore(app, session);
   AddServers(app, session);
+  AddDynamodb(app, session);
   AddRunner(app, session);
   AddMirror(app, session);
   AddSql(app, session);

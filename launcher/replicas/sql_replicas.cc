@@ -12,16 +12,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
+#include "launcher/machine/http_get.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
-#include "process/sockets.h"
 #include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
 namespace {
-
-constexpr size_t kMaxMetricsBytes = size_t{1} << 20;
 
 // Replicas take the ports of nodes, below those that standbys may need.
 std::optional<int> FreeReplicaSlot(const ClusterRecord& record) {
@@ -36,25 +34,6 @@ std::optional<int> FreeReplicaSlot(const ClusterRecord& record) {
     if (!is_used(NodePort(block, slot)) && !is_used(NodeMetricsPort(block, slot))) return slot;
   }
   return std::nullopt;
-}
-
-// Empty after an error. The timeout applies to each system call.
-std::string FetchMetrics(int port, control::Millis timeout) {
-  const process::UniqueFd peer = process::ConnectTcp(process::LoopbackAddress(port), {timeout});
-  constexpr std::string_view kRequest = "GET /metrics HTTP/1.0\r\n\r\n";
-  if (!peer.is_open() ||
-      send(peer.get(), kRequest.data(), kRequest.size(), MSG_NOSIGNAL) != std::ssize(kRequest)) {
-    return "";
-  }
-  std::string page;
-  std::array<char, 8192> piece{};
-  while (page.size() < kMaxMetricsBytes) {
-    const ssize_t got = recv(peer.get(), piece.data(), piece.size(), 0);
-    if (got == 0) return page;
-    if (got < 0) break;
-    page.append(piece.data(), static_cast<size_t>(got));
-  }
-  return "";
 }
 
 std::optional<double> ReplicaMetric(const std::string& page, const std::string& name,
@@ -143,7 +122,7 @@ std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const Com
                                                 control::Millis timeout) {
   const auto address = ParseAddress(replica.metrics);
   if (!address || dir.StateOf(replica.id) != ProcessState::kUp) return std::nullopt;
-  const std::string page = FetchMetrics(address->port, timeout);
+  const std::string page = HttpGet("/metrics", address->port, timeout);
   const auto serving = ReplicaMetric(page, "serving", dir.record().volume);
   if (!serving) return std::nullopt;
   SqlReplicaReport report{.serving = *serving == 1};

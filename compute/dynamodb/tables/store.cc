@@ -20,14 +20,18 @@ absl::StatusOr<Table> DecodeTable(std::string_view stored) {
   return DamagedPage(Store::kTables);
 }
 
-absl::Status Store::Format() {
-  pager_.Format();
-  for (PageId expected = kTables; expected <= kDropped; ++expected) {
-    ASSIGN_OR_RETURN(const PageId root, Tree::Create(pager_));
-    INVARIANT(root == expected);
-  }
-  pager_.Keep();
-  return absl::OkStatus();
+std::vector<Pager::Change> FirstPages() {
+  struct EmptyVolume final : PageSource {
+    absl::StatusOr<std::vector<std::string>> Read(std::span<const PageId> pages) override {
+      return std::vector(pages.size(), std::string(kTablePageBytes, '\0'));
+    }
+  } empty;
+  Pager pager(empty);
+  pager.Format();
+  for (PageId root = Store::kTables; root <= Store::kDropped; ++root)
+    INVARIANT(Tree::Create(pager).value_or(0) == root);
+  pager.Keep();
+  return pager.TakeChanges();
 }
 
 absl::StatusOr<std::string> Store::Run(

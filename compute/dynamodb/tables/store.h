@@ -26,8 +26,6 @@ class Store {
   Store(PageSource& source, uint64_t now_ms, uint32_t tag)
       : pager_(source), now_ms_(now_ms), tag_(tag) {}
 
-  // REQUIRES: the volume is empty.
-  absl::Status Format();
   // Runs one request. If it fails, it has changed nothing.
   absl::StatusOr<std::string> Run(absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request);
 
@@ -50,6 +48,8 @@ class Store {
   std::map<std::string, Table> tables_;  // a cache of kTables
 };
 
+// What makes an empty volume one without any table.
+std::vector<Pager::Change> FirstPages();
 absl::StatusOr<Table> DecodeTable(std::string_view stored);
 
 }  // namespace hexad::dynamodb

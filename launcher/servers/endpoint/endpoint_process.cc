@@ -20,6 +20,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/endpoint/dynamodb_route.h"
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
 #include "launcher/servers/endpoint/sql_readers.h"
@@ -63,7 +64,7 @@ class EndpointProcess {
       for (auto& [volume, one] : endpoints_) one.Step();
       ConfirmDrains();
       std::erase_if(endpoints_, [](const auto& entry) { return entry.second.is_finished(); });
-      const bool is_idle = endpoints_.empty() && sql_readers_ == nullptr;
+      const bool is_idle = endpoints_.empty() && !HasComputeRoutes();
       if (is_idle && MonotonicMillis() - began >= kShortestEndpointRun) break;
     }
     unlink(endpoint::EndpointSocket(local_.dir().folder()).c_str());
@@ -179,7 +180,7 @@ class EndpointProcess {
   }
 
   void Load(const std::string& volume) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    if (volume == kCompute) return LoadSqlReaders();  // no server can have that name
+    if (volume == kCompute) return LoadComputeRoutes();  // no server can have that name
     if (!CheckVolumeName(volume).ok()) return;
     const auto server = LoadServer(local_.dir(), volume);
     if (!server.ok() && !absl::IsNotFound(server.status())) return;  // status reports the damage
@@ -195,9 +196,15 @@ class EndpointProcess {
                                        local_.dir().folder(), gone);
   }
 
-  void LoadSqlReaders() {
+  bool HasComputeRoutes() const { return sql_readers_ != nullptr || dynamodb_ != nullptr; }
+
+  void LoadComputeRoutes() {
     const auto dir = ClusterDir::Open(local_.dir().folder());
     if (!dir.ok()) return;  // Rescan reports it
+    if (!dir->record().dynamodb.empty()) {
+      if (dynamodb_ == nullptr) dynamodb_ = std::make_unique<DynamodbRoute>(*dir, forwarder_);
+      dynamodb_->Apply(*dir);
+    }
     if (dir->record().replicas.empty()) return sql_readers_.reset();
     if (sql_readers_ == nullptr) sql_readers_ = std::make_unique<SqlReaders>(*dir, forwarder_);
     sql_readers_->Apply(*dir);
@@ -217,7 +224,9 @@ class EndpointProcess {
         !rotated.ok()) {
       EndpointLog(std::string(rotated.message()));
     }
-    if (sql_readers_ != nullptr || !local_.record().replicas.empty()) LoadSqlReaders();
+    if (HasComputeRoutes() || !local_.record().replicas.empty() ||
+        !local_.record().dynamodb.empty())
+      LoadComputeRoutes();
     const ProcessNames saved = ServerNames(local_.dir());
     std::set<std::string> volumes(saved.begin(), saved.end());
     for (const auto& [volume, one] : endpoints_) volumes.insert(volume);
@@ -236,6 +245,7 @@ class EndpointProcess {
   std::map<LocalEndpoint::LinkId, Link> links_;
   LocalEndpoint::LinkId last_link_ = 0;
   std::unique_ptr<SqlReaders> sql_readers_;
+  std::unique_ptr<DynamodbRoute> dynamodb_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
 };
 

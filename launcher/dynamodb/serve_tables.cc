@@ -1,0 +1,107 @@
+#include "launcher/dynamodb/serve_tables.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "compute/dynamodb/tables/store.h"
+#include "control/upgrade.h"
+#include "control/volume_role.h"
+#include "control/volume_view.h"
+#include "launcher/dynamodb/addresses.h"
+#include "launcher/machine/http_get.h"
+#include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/starter.h"
+#include "launcher/volumes.h"
+#include "process/status_macros.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr uint32_t kTablesLevel = 3;
+constexpr control::Millis kTablesTimeout{20'000};
+
+// False if it is empty and can be formatted.
+absl::StatusOr<bool> HasTables(const Launcher& launcher, const std::string& volume) {
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), volume));
+  const bool is_empty = view.state().vdl() == 0;
+  if (is_empty && view.state().page_size() == dynamodb::kTablePageBytes &&
+      !FindServerSpec(launcher, volume).ok())
+    return false;
+  if (!is_empty) {
+    ASSIGN_OR_RETURN(const auto first, view.ReadPage(0, 0));
+    if (first.data().starts_with(dynamodb::kTablesMagic)) return true;
+  }
+  return control::Refused(
+      {"volume " + volume + " cannot hold DynamoDB tables",
+       is_empty ? "they need an unused volume with 8 KiB pages" : "it holds other data",
+       "choose a new name: " + control::Command({"dynamodb", "NAME"})});
+}
+
+absl::Status FormatTables(Launcher& launcher, const std::string& volume) {
+  v1::WritePagesRequest request;
+  request.set_volume(volume);
+  for (const dynamodb::Pager::Change& change : dynamodb::FirstPages()) {
+    v1::PageRange& range = *request.add_ranges();
+    range.set_page(change.page);
+    range.set_data(change.now);
+  }
+  return launcher.client().WritePages(request, kTablesTimeout).status();
+}
+
+// A compute listens only if it had its address when it started.
+absl::Status RestartComputes(Launcher& launcher) {
+  ProcessNames outdated;
+  for (const ComputeRecord& compute : launcher.record().Computes()) {
+    const auto address = ParseAddress(DynamodbAddressOf(launcher.record(), compute.id));
+    if (launcher.StateOf(compute.id) == ProcessState::kUp && address && PortIsFree(address->port))
+      outdated.push_back(compute.id);
+  }
+  if (outdated.empty()) return absl::OkStatus();
+  launcher.options().say("restarting the compute once, to add DynamoDB; its SQL sessions end");
+  RETURN_IF_ERROR(launcher.Stop(outdated));
+  for (const std::string& compute : outdated) RETURN_IF_ERROR(launcher.Start({compute}));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume) {
+  RETURN_IF_ERROR(CheckVolumeName(volume));
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
+  if (launcher.WriterState() != ProcessState::kUp) {
+    return control::Failed(
+        absl::StatusCode::kUnavailable,
+        {"DynamoDB needs the compute, which does not run", "", control::Command({"up"})});
+  }
+  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kTablesLevel, "DynamoDB"));
+  RETURN_IF_ERROR(CheckIsNoGroup(launcher, volume));
+  ClusterRecord record = launcher.record();
+  RETURN_IF_ERROR(AssignDynamodbAddresses(record));
+  ASSIGN_OR_RETURN(const auto cluster, ConnectToNodes(launcher.dir()));
+  RETURN_IF_ERROR(
+      EnsureVolume(launcher, *cluster, volume, {.page_size = dynamodb::kTablePageBytes}));
+  RETURN_IF_ERROR(control::CheckPrimary(launcher.cluster(), volume));
+  ASSIGN_OR_RETURN(const bool has_tables, HasTables(launcher, volume));
+  RETURN_IF_ERROR(launcher.client().OpenVolume(volume, kTablesTimeout));
+  if (!has_tables) RETURN_IF_ERROR(FormatTables(launcher, volume));
+  // Each start then opens it, so that its items expire without a client.
+  if (std::ranges::count(VolumesToOpen(record), volume) == 0) record.clones.push_back(volume);
+  RETURN_IF_ERROR(launcher.Save(record));
+  RETURN_IF_ERROR(RestartComputes(launcher));
+  RETURN_IF_ERROR(StartEndpoint(launcher, kCompute));
+
+  const std::string address = DynamodbAddressOf(record, kEndpoint);
+  const std::string response =
+      HttpGet("/" + volume, ParseAddress(address).value_or(HostPort()).port, kTablesTimeout);
+  if (response.starts_with("HTTP/1.1 200")) return absl::StrCat("http://", address, "/", volume);
+  return control::Failed(
+      absl::StatusCode::kUnavailable,
+      {"DynamoDB does not work at " + address,
+       response.empty() ? "nothing responds" : response.substr(response.rfind('\n') + 1),
+       response.empty() ? control::Command({"logs", kEndpointAlias})
+                        : control::Command({"status"})});
+}
+
+}  // namespace hexad::launcher

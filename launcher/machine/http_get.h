@@ -1,0 +1,13 @@
+// Fetches a page from a process of this machine.
+#pragma once
+
+#include <string>
+
+#include "control/base/wait.h"
+
+namespace hexad::launcher {
+
+// With its status line and headers; empty after an error. The timeout applies to each system call.
+std::string HttpGet(const std::string& path, int port, control::Millis timeout);
+
+}  // namespace hexad::launcher
