@@ -92,7 +92,7 @@ hexad_runs_alone(cluster.tour_test)
 
 # healing/copies_test.py is cluster.healing.copies_test. They alternate between the two sides.
 set(sides left right)
-foreach(group backup chaos cli healing jobs mirror monitoring mounts servers upgrades)
+foreach(group backup chaos cli dynamodb healing jobs mirror monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)

@@ -13,6 +13,7 @@ set(under_test_boxcar_fuzz hexad_quorum)
 set(under_test_bundle_fuzz hexad_control absl::str_format nlohmann_json::nlohmann_json)
 set(under_test_record_fuzz hexad_quorum)
 set(under_test_codec_fuzz hexad_proto)
+set(under_test_dynamodb_fuzz hexad_dynamodb_http)
 set(under_test_overlay_fuzz hexad_files)
 set(under_test_cancel_request_fuzz hexad_endpoint)
 set(under_test_pool_console_fuzz hexad_quorum)
@@ -25,7 +26,8 @@ set(under_test_sql_frames_fuzz hexad_compute_sql)
 
 # What reads bytes from outside tells the fuzzer which branches an input takes.
 foreach(library hexad_quorum hexad_process hexad_proto hexad_files_core hexad_files hexad_compute_vfs hexad_compute_sql
-                hexad_replication_core hexad_replication_io hexad_storage_node_core hexad_storage_node_store)
+                hexad_replication_core hexad_replication_io hexad_storage_node_core hexad_storage_node_store
+                hexad_dynamodb_core hexad_dynamodb_http)
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 

@@ -1,11 +1,12 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_engine
                        hexad_compute_vfs hexad_files_core hexad_files hexad_recovery hexad_replication_core
-                       hexad_replication hexad_servers_core hexad_compute_pages)
+                       hexad_replication hexad_servers_core hexad_compute_pages hexad_dynamodb_core hexad_dynamodb_host)
 
 hexad_library(hexad_sim_world DIRECTORIES . cache checkers heal lease recover spread EXCEPT heap.cc
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_files hexad_process hexad_recovery)
-hexad_library(hexad_sim_replication DIRECTORIES replication serving LINK hexad_sim_world hexad_replication hexad_servers_core
+hexad_library(hexad_sim_replication DIRECTORIES dynamodb replication serving
+              LINK hexad_sim_world hexad_replication hexad_servers_core hexad_dynamodb_host
               OWN_NAMES kReplicas)
 hexad_optimise_less(hexad_sim_replication)
 
@@ -52,6 +53,7 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(mirror clang --mirror --seeds 1..2 --no-minimize)
   hexad_sim_test(replica clang --replica --seeds 1..3 --no-minimize)
   hexad_sim_test(overlay clang --overlay --seeds 1..20)
+  hexad_sim_test(dynamodb clang --dynamodb --seeds 1..10)
   hexad_sim_test(endpoint clang --endpoint --seeds 1..50)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
@@ -69,6 +71,7 @@ else()
   hexad_sim_test(mirror first --mirror --seeds 1..$<IF:${long},2000,6>)
   hexad_sim_test(replica first --replica --seeds 1..$<IF:${long},2000,12>)
   hexad_sim_test(overlay first --overlay --seeds 1..$<IF:${long},1000,60>)
+  hexad_sim_test(dynamodb first --dynamodb --seeds 1..$<IF:${long},2000,30> --twice)
   hexad_sim_test(endpoint first --endpoint --seeds 1..$<IF:${long},10000,150> --twice)
   hexad_sim_test(campaign_more slow --seeds 101..300)
   hexad_sim_test(replica_twice slow --replica --seeds 13..30 --twice)

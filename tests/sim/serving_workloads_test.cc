@@ -1,4 +1,4 @@
-// The workloads of the overlay and the endpoint reach the cases that their checkers judge.
+// The workloads without a cluster reach the cases that their checkers judge.
 #include <gtest/gtest.h>
 
 #include "tests/sim/serving/workloads.h"
@@ -21,6 +21,18 @@ TEST(ServingWorkloads, TheEndpointReachesEveryOutcome) {
        {"forwarded", "to_replicas", "rejected", "during_stop", "wakes", "timed_out", "refused",
         "abandoned", "late_reads", "expired", "used_just_in_time"}) {
     EXPECT_GT(counts[outcome], 10U) << outcome;
+  }
+}
+
+TEST(ServingWorkloads, DynamodbReachesEveryJobAndOutcome) {
+  CaseCounts counts;
+  for (uint64_t seed = 1; seed <= 20; ++seed) CountDynamodbCases(seed, counts);
+  for (const char* outcome :
+       {"job of kind 0", "job of kind 1", "job of kind 2", "job of kind 3", "job of kind 4",
+        "the consumer starts again", "GetItem RETRY", "UpdateItem FENCED",
+        "UpdateItem ConditionalCheckFailedException", "TransactWriteItems COMMIT_UNKNOWN",
+        "TransactWriteItems TransactionCanceledException", "PutItem ValidationException"}) {
+    EXPECT_GT(counts[outcome], 5U) << outcome;
   }
 }
 

@@ -1,0 +1,23 @@
+// The parts of the workload --dynamodb (docs/internals/simulator.md). Together they check I32.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "compute/dynamodb/tables/store.h"
+#include "tests/sim/serving/standalone_run.h"
+#include "tests/sim/serving/workloads.h"
+
+namespace hexad::dynamodb {
+
+// A tree equals a std::map, also after undone requests.
+void RunTree(uint64_t seed, sim::StandaloneRun& run);
+
+absl::StatusOr<std::map<std::string, std::string>> ReadWholeTree(Tree tree);
+// Each page is in one tree or free, once, and a free page is zeros. `roots` are besides the catalog's.
+absl::Status AuditPages(Pager& pager, std::vector<PageId> roots);
+// Also: all counts are exact, each complete index has its table's items, and no index has others.
+absl::Status AuditTables(Store& store);
+
+}  // namespace hexad::dynamodb
