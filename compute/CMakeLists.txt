@@ -1,5 +1,6 @@
 # Ring 0.
-hexad_library(hexad_compute_core DIRECTORIES core core/reads cache/core failover/core follow/core repair/core replica/core
+hexad_library(hexad_compute_core DIRECTORIES core core/deltas core/reads cache/core failover/core follow/core repair/core
+                          replica/core
               LINK hexad_backtrack absl::btree)
 
 # compute/engine.h, registers and repairs. They reach the nodes through ports alone, so the simulator runs them too.

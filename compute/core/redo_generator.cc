@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "compute/core/moved_bytes.h"
+#include "compute/core/deltas/moved_bytes.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {

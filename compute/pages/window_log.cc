@@ -4,8 +4,8 @@
 #include <array>
 #include <bit>
 
+#include "compute/core/deltas/page_difference.h"
 #include "compute/core/log_limit.h"
-#include "compute/core/page_difference.h"
 #include "quorum/log/record.h"
 
 namespace hexad::compute {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 #include "compute/pages/window_log.h"
 #include "quorum/base/check.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 #include "compute/core/paged_volume.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {

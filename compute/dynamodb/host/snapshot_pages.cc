@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 #include "process/baton.h"
 #include "process/status_macros.h"
 

@@ -1,5 +1,5 @@
 // Bytes that moved by one cell pointer, against a twin that tries every place and length.
-#include "compute/core/moved_bytes.h"
+#include "compute/core/deltas/moved_bytes.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

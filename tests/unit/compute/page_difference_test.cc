@@ -1,5 +1,5 @@
 // The ranges between two images of a page, against a search that compares every byte.
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 
 #include <gtest/gtest.h>
 

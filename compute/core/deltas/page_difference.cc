@@ -1,4 +1,4 @@
-#include "compute/core/page_difference.h"
+#include "compute/core/deltas/page_difference.h"
 
 #include <algorithm>
 #include <array>

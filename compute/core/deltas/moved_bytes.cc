@@ -1,4 +1,4 @@
-#include "compute/core/moved_bytes.h"
+#include "compute/core/deltas/moved_bytes.h"
 
 #include <algorithm>
 
