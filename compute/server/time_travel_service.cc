@@ -82,6 +82,11 @@ grpc::Status ComputeService::CloneVolume(grpc::ServerContext*, const v1::CloneVo
   const Instant made = MonotonicNow();
   Tell(cloned->forked_at, answer->mutable_forked_at());
   answer->set_clone_us(static_cast<uint64_t>((made - start).micros()));
+  // During a reset, a client may have reopened the volume that had this name.
+  if (const auto old = volumes_.Find(spec.name);
+      old.ok() && (*old)->Status().manifest.timeline != cloned->entry.timeline) {
+    volumes_.Close(spec.name).IgnoreError();  // NOT_FOUND: the sweep was faster
+  }
   const auto opened = volumes_.Open(spec.name, {}, made + kOpenTimeout);
   if (!opened.ok()) return proto::ToGrpc(opened.status());
   volumes_.Keep(spec.name);

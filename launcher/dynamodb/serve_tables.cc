@@ -83,8 +83,10 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   RETURN_IF_ERROR(
       EnsureVolume(launcher, *cluster, volume, {.page_size = dynamodb::kTablePageBytes}));
   RETURN_IF_ERROR(control::CheckPrimary(launcher.cluster(), volume));
-  ASSIGN_OR_RETURN(const bool has_tables, HasTables(launcher, volume));
+  // Before the compute takes it from any other writer, and again once recovery has found all its commits.
+  RETURN_IF_ERROR(HasTables(launcher, volume).status());
   RETURN_IF_ERROR(launcher.client().OpenVolume(volume, kTablesTimeout));
+  ASSIGN_OR_RETURN(const bool has_tables, HasTables(launcher, volume));
   if (!has_tables) RETURN_IF_ERROR(FormatTables(launcher, volume));
   // Each start then opens it, so that its items expire without a client.
   if (std::ranges::count(VolumesToOpen(record), volume) == 0) record.clones.push_back(volume);

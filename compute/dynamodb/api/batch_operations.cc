@@ -70,7 +70,7 @@ absl::StatusOr<std::string> RunBatchGet(const Batch& batch, Store& store) {
   size_t bytes = 0;
   for (const Batch::Part& part : batch.parts) {
     out.Array(part.table);
-    for (; next < part.end && bytes < kMaxBatchReadBytes; ++next) {
+    for (; next < part.end && bytes < kMaxBatchReadBytes && !out.IsFull(); ++next) {
       ASSIGN_OR_RETURN(Item item, bound[next].Read(store, usage, part.is_consistent));
       bytes += ItemSize(item);
       if (Exists(item)) WriteItem(out, {}, part.clauses.Projected(std::move(item)));

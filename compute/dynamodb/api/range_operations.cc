@@ -151,7 +151,7 @@ class RangeReader {
     bytes_ += ItemSize(entry);
     const bool more = std::cmp_less(++scanned_, read_.limit) &&
                       bytes_ + fetched_bytes_ < kMaxResultBytes &&
-                      store_.pager().loaded_bytes() < kMaxLoadedBytes;
+                      store_.pager().loaded_bytes() < kMaxLoadedBytes && !out_.IsFull();
     if (!more) last_key_ = PositionOf(entry);
     if (!Holds(read_.clauses.condition, fetches_ ? fetched : entry)) return more;
     ++matched_;

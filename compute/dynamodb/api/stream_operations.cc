@@ -144,12 +144,14 @@ absl::StatusOr<Plan> PlanDescribeStream(const Request& request) {
 
 absl::StatusOr<Plan> PlanGetShardIterator(const Request& request) {
   ASSIGN_OR_RETURN(const std::string key, ParseStreamArn(request["StreamArn"].text()));
-  const std::string type = request["ShardIteratorType"].string();
+  std::string type = request["ShardIteratorType"].string();
   const Json sequence = request["SequenceNumber"];
   if (type.ends_with("NUMBER") == !sequence)
     return Invalid(type, sequence ? " takes no" : " needs a", " SequenceNumber");
   ASSIGN_OR_RETURN(const StreamPosition given,
                    sequence ? ParseSequenceNumber(sequence.string()) : StreamPosition());
+  // The shard's StartingSequenceNumber stays valid.
+  if (sequence && given.counter == 0) type = "TRIM_HORIZON";
   return [key, type, given,
           shard = request["ShardId"].string()](Store& store) -> absl::StatusOr<std::string> {
     ASSIGN_OR_RETURN(const Stream stream, FindStream(store, key));

@@ -29,6 +29,11 @@ absl::Status CheckTransactionSize(size_t bytes) {
   return Invalid("The size of a transaction's items is at most 4 MB; split it");
 }
 
+absl::Status CheckResponseSize(const JsonWriter& out) {
+  return out.IsFull() ? Invalid("A transaction's response has at most 32 MB; split it")
+                      : absl::OkStatus();
+}
+
 // The outcome of each action, in order.
 class Reasons {
  public:
@@ -45,7 +50,7 @@ class Reasons {
       fields_.Text("Message", std::string(outcome.message())).Merge(ErrorFields(outcome));
     fields_.End();
     has_failed_ = has_failed_ || !outcome.ok();
-    return absl::OkStatus();
+    return CheckResponseSize(fields_);
   }
 
   // Clients of SDKs that drop the fields read the list in brackets.
@@ -88,7 +93,7 @@ absl::StatusOr<std::string> RunTransactGet(const Transaction& transaction, Store
     out.Object();
     if (const Item item = one.action->clauses.Projected(std::move(stored)); Exists(item))
       WriteItem(out, "Item", item);
-    out.End();
+    RETURN_IF_ERROR(CheckResponseSize(out.End()));
   }
   return usage.Finish(out.End());
 }

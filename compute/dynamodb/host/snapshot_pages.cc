@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -16,7 +17,7 @@ namespace {
 using PageResults = std::vector<absl::StatusOr<compute::PageSnapshot>>;
 
 // A request that reads more is no longer short.
-constexpr size_t kShortRequestPages = 64;
+constexpr size_t kShortRequestPages = 32;
 
 PageResults ReadTogether(compute::Volume& volume, std::span<const PageId> pages, Lsn read_point) {
   const auto promise = std::make_shared<std::promise<PageResults>>();
@@ -34,18 +35,28 @@ absl::StatusOr<std::vector<std::string>> SnapshotPages::Read(std::span<const Pag
     return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
   compute::Volume& volume = database_.volume();
   if (pages_read_ += pages.size(); pages_read_ > kShortRequestPages) process::PassBaton();
-  const auto is_cached = [&](PageId page) { return volume.IsCached(PageNo(page)); };
-  if (misses_ != nullptr && !std::ranges::all_of(pages, is_cached)) ++*misses_;
+  std::vector<PageId> cold;
+  if (misses_ != nullptr || pages.size() > 1) {
+    std::ranges::remove_copy_if(pages, std::back_inserter(cold),
+                                [&](PageId page) { return volume.IsCached(PageNo(page)); });
+  }
+  if (misses_ != nullptr && !cold.empty()) ++*misses_;
   // For a snapshot above the durable point, this only fills the cache.
   const Lsn durable = snapshot_.view->read_point();
-  PageResults together = pages.size() > 1 ? ReadTogether(volume, pages, durable) : PageResults();
-  std::vector<std::string> read(pages.size());
-  for (size_t i = 0; i < pages.size(); ++i) {
-    if (i < together.size() && together[i].ok() && durable == snapshot_.read_point) {
-      read[i] = std::move(together[i]->page);
-    } else {
-      ASSIGN_OR_RETURN(read[i], database_.Read(PageNo(pages[i]), snapshot_));
+  PageResults together = cold.size() > 1 ? ReadTogether(volume, cold, durable) : PageResults();
+  if (durable != snapshot_.read_point) together.clear();
+  std::vector<std::string> read;
+  size_t next = 0;
+  for (const PageId page : pages) {
+    if (next < together.size() && cold[next] == page && together[next++].ok()) {
+      read.push_back(std::move(together[next - 1]->page));
+      continue;
     }
+    auto alone = database_.Read(PageNo(page), snapshot_);
+    // The volume is being closed.
+    if (absl::IsFailedPrecondition(alone.status()))
+      return absl::UnavailableError(alone.status().message());
+    ASSIGN_OR_RETURN(read.emplace_back(), std::move(alone));
   }
   return read;
 }

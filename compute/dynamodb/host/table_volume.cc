@@ -15,7 +15,7 @@ using compute::UserError;
 
 constexpr size_t kMaxWritesPerCommit = 64;
 constexpr size_t kMaxCommitBytes = size_t{4} << 20;  // of pages; the last write may exceed it
-constexpr int kRehearsalsAfterMiss = 256;
+constexpr int kDryRunsAfterMiss = 256;
 constexpr Duration kLeaseTimeout = Duration::Seconds(5);
 
 absl::Status AsUserError(UserError error, const absl::Status& cause) {
@@ -65,10 +65,10 @@ void TableVolume::Read(const Plan& plan, Done done) {
 }
 
 void TableVolume::NoteMisses(size_t misses) {
-  if (misses > 0) rehearsals_left_ = kRehearsalsAfterMiss;
+  if (misses > 0) dry_runs_left_ = kDryRunsAfterMiss;
 }
 
-absl::Status TableVolume::Rehearse(const Plan& plan) {
+absl::Status TableVolume::DryRun(const Plan& plan) {
   ASSIGN_OR_RETURN(const compute::Snapshot snapshot, database_->Begin(SnapshotKind::kDurable));
   size_t misses = 0;
   SnapshotPages pages(*database_, snapshot, &misses);
@@ -82,9 +82,9 @@ void TableVolume::Write(QueuedWrite write) {
     return write.done(
         Invalid("The past cannot be written; remove @LSN from the URL, or clone the volume"));
   // Writes fetch their pages side by side here, instead of one after the other in the queue.
-  if (rehearsals_left_ > 0) {
-    --rehearsals_left_;
-    if (absl::Status failed = Rehearse(*write.plan); absl::IsUnavailable(failed))
+  if (dry_runs_left_ > 0) {
+    --dry_runs_left_;
+    if (absl::Status failed = DryRun(*write.plan); absl::IsUnavailable(failed))
       return write.done(failed);
   }
   const absl::MutexLock lock(&mutex_);

@@ -53,7 +53,7 @@ class TableVolume : public std::enable_shared_from_this<TableVolume> {
   void Read(const Plan& plan, Done done);
   void Write(QueuedWrite write);
   // Runs on the durable snapshot, and discards the changes. The result is not confirmed.
-  absl::Status Rehearse(const Plan& plan);
+  absl::Status DryRun(const Plan& plan);
 
  private:
   struct Reply {
@@ -73,7 +73,7 @@ class TableVolume : public std::enable_shared_from_this<TableVolume> {
 
   const std::shared_ptr<compute::Database> database_;
   Environment& environment_;
-  std::atomic<int> rehearsals_left_ = 0;  // since the last cache miss
+  std::atomic<int> dry_runs_left_ = 0;  // since the last cache miss
 
   absl::Mutex mutex_;
   std::deque<QueuedWrite> queue_ ABSL_GUARDED_BY(mutex_);

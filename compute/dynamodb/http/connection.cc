@@ -20,6 +20,10 @@ size_t MemoryToHandle(const std::string& body) {
   return 2 * body.size() + std::min(values * 128, HttpContext::kMaxBufferedBytes / 2);
 }
 
+absl::Status Overloaded() {
+  return ApiError("ServiceUnavailable", "Too many large requests are under way; try again");
+}
+
 }  // namespace
 
 void HttpConnection::Start() {
@@ -33,7 +37,7 @@ void HttpConnection::Start() {
 void HttpConnection::Close() {
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     asio::error_code ignored;  // it is closed either way
-    self->socket_.close(ignored);
+    if (self->phase_ != Phase::kWorking) self->socket_.close(ignored);
   });
 }
 
@@ -79,8 +83,7 @@ void HttpConnection::Parse() {
   const size_t buffered = parser_->buffered_bytes();
   const bool expects_continue = parser_->TakeExpectation();
   if (!Reserve(request.has_value() ? MemoryToHandle(request->body) : buffered)) {
-    return Refuse(
-        503, ApiError("ServiceUnavailable", "Too many large requests are under way; try again"));
+    return Refuse(503, Overloaded());
   }
   if (request.has_value()) return Handle(*std::move(request));
   Enter(buffered == 0 ? Phase::kIdle : Phase::kReceiving);
@@ -109,7 +112,7 @@ void HttpConnection::Refuse(int status, const absl::Status& error) {
 void HttpConnection::Respond(const HttpResponse& response, bool keep_alive) {
   Enter(Phase::kSending);
   if (!keep_alive) parser_.reset();
-  if (!Reserve(response.body.size())) return Close();  // an error would claim that nothing happened
+  if (!Reserve(response.body.size()) && !response.had_effect) return Refuse(503, Overloaded());
   Send(FormatResponse(response, ++context_.next_request_id, keep_alive),
        keep_alive ? &HttpConnection::Parse : &HttpConnection::Linger);
 }

@@ -36,6 +36,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   ~HttpConnection() { context_.buffered_bytes -= reserved_; }
 
   void Start();
+  // Unless it owes a response: its client could not tell whether to repeat the request.
   void Close();
   // Its client has been too slow to send or to read.
   bool IsOverdue() const;

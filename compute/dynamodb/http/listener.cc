@@ -34,8 +34,7 @@ void HttpListener::Stop() {
   asio::post(acceptor_.get_executor(), [this] {
     asio::error_code ignored;  // it is closed either way
     acceptor_.close(ignored);
-    sweep_timer_.cancel();
-    Sweep();
+    sweep_timer_.cancel();  // so it sweeps now
   });
 }
 
@@ -64,9 +63,10 @@ void HttpListener::Sweep() {
       connection->Close();
     return connection == nullptr;
   });
-  if (!acceptor_.is_open()) return;
-  if (!is_accepting_) Accept();
-  sweep_timer_.expires_after(std::chrono::seconds(1));
+  const bool is_stopping = !acceptor_.is_open();
+  if (is_stopping && connections_.empty()) return;
+  if (!is_stopping && !is_accepting_) Accept();
+  sweep_timer_.expires_after(std::chrono::milliseconds(is_stopping ? 20 : 1000));
   sweep_timer_.async_wait([this](const asio::error_code& /*cancelled*/) { Sweep(); });
 }
 

@@ -22,7 +22,7 @@ class HttpListener {
 
   // Returns the port.
   absl::StatusOr<int> Listen(const std::string& address);
-  // Closes all connections. Thread-safe.
+  // Closes each connection once it has responded. Thread-safe.
   void Stop();
 
  private:

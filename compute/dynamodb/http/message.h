@@ -27,6 +27,7 @@ struct HttpRequest {
 struct HttpResponse {
   int status = 200;
   std::string body;
+  bool had_effect = false;  // so no error may take its place
 };
 
 std::string FormatResponse(const HttpResponse& response, uint64_t request_id, bool keep_alive);

@@ -15,6 +15,8 @@ namespace {
 constexpr Duration kJobInterval = Duration::Millis(500);
 constexpr Duration kWarningInterval = Duration::Seconds(60);
 constexpr size_t kItemsPerStep = 256;
+// Trimming is cheap, and must keep up with commits that are full of batches.
+constexpr size_t kFreedPerStep = 4096;
 
 Plan PlanStep(const Job& job, size_t limit, bool& had_work) {
   return [&job, limit, &had_work](Store& store) -> absl::StatusOr<std::string> {
@@ -50,10 +52,12 @@ std::vector<JobThread::DueJob> JobThread::FindDueJobs() {
       ASSIGN_OR_RETURN(jobs, ListJobs(store));
       return "";
     };
-    Warn(name, tables->Rehearse(list));
+    Warn(name, tables->DryRun(list));
     for (const Job& job : jobs) {
       bool has_work = false;
-      Warn(name, tables->Rehearse(PlanStep(job, 1, has_work)));
+      const absl::Status tried = tables->DryRun(PlanStep(job, 1, has_work));
+      Warn(name, tried);
+      if (absl::IsUnavailable(tried)) break;  // each further one would hold up the other volumes
       if (has_work) due.push_back({name, tables, job});
     }
   }
@@ -65,11 +69,12 @@ bool JobThread::Step(const DueJob& due) {
   bool had_work = false;
   const auto promise = std::make_shared<std::promise<absl::Status>>();
   auto outcome = promise->get_future();
-  due.tables->Write({std::make_shared<Plan>(PlanStep(due.job, kItemsPerStep, had_work)),
+  due.tables->Write({std::make_shared<Plan>(PlanStep(
+                         due.job, due.job.frees_space() ? kFreedPerStep : kItemsPerStep, had_work)),
                      [promise](const absl::StatusOr<std::string>& result) {
                        promise->set_value(result.status());
                      },
-                     due.job.kind >= Job::Kind::kTrimStream});
+                     due.job.frees_space()});
   const absl::Status status = outcome.get();
   Warn(due.volume, status);
   return status.ok() && had_work;

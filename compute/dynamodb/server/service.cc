@@ -123,7 +123,14 @@ void Service::Attempt(const std::shared_ptr<Call>& call) {
   TableVolume::Done done = std::bind_front(&Service::Finish, this, call);
   const Operation::Kind kind = call->operation->kind;
   if (kind == Operation::Kind::kRead) return (*tables)->Read(call->plan, std::move(done));
-  (*tables)->Write({{call, &call->plan}, std::move(done), kind == Operation::Kind::kFreeingWrite});
+  // A client that has given up may have sent it again.
+  const auto unless_late = [call, deadline = compute::MonotonicNow() + kRetryFor](Store& store) {
+    return compute::MonotonicNow() < deadline
+               ? call->plan(store)
+               : absl::DeadlineExceededError("the write queue is stalled");
+  };
+  (*tables)->Write({std::make_shared<Plan>(unless_late), std::move(done),
+                    kind == Operation::Kind::kFreeingWrite});
 }
 
 void Service::Finish(const std::shared_ptr<Call>& call, absl::StatusOr<std::string> result) {
@@ -133,6 +140,7 @@ void Service::Finish(const std::shared_ptr<Call>& call, absl::StatusOr<std::stri
   }
   HttpResponse response = result.ok() ? HttpResponse{200, *std::move(result)}
                                       : ResponseToError(call->volume, result.status());
+  response.had_effect = response.status == 200 && call->operation->kind != Operation::Kind::kRead;
   requests_.at({call->operation, response.status / 100})->Increment();
   call->respond(std::move(response));
 }

@@ -23,6 +23,16 @@ absl::StatusOr<bool> HoldsTables(compute::Volume& volume) {
   return first.page.starts_with(kTablesMagic);
 }
 
+// An LSN may lie inside a commit, whose pages fit together only at its end.
+absl::StatusOr<std::shared_ptr<compute::Database>> AsOfCommit(
+    const std::shared_ptr<compute::Volume>& volume, Lsn lsn) {
+  ASSIGN_OR_RETURN(const auto retained, volume->PinReadPointAt(lsn));
+  ASSIGN_OR_RETURN(const auto around, volume->Locate(retained->read_point()));
+  if (!around.before.has_value())
+    return absl::OutOfRangeError("it has no commit at or before that LSN");
+  return compute::Database::AsOf(volume, around.before->lsn);
+}
+
 }  // namespace
 
 std::shared_ptr<TableVolume> TableVolumes::Wrap(const std::string& name,
@@ -46,16 +56,18 @@ absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::strin
       (at != std::string::npos && !absl::SimpleAtoi(name.substr(at + 1), &lsn))) {
     return Invalid("The URL's path must be /VOLUME or /VOLUME@LSN; hexad dynamodb prints it");
   }
-  if (absl::IsNotFound(volumes_.Find(volume_name).status())) {
+  auto volume = volumes_.Find(volume_name);
+  if (absl::IsNotFound(volume.status())) {
     process::PassBaton();
-    ASSIGN_OR_RETURN(const auto read_only, volumes_.Look(volume_name));
-    ASSIGN_OR_RETURN(const bool holds_tables, HoldsTables(*read_only));
+    ASSIGN_OR_RETURN(volume, volumes_.Look(volume_name));
+    ASSIGN_OR_RETURN(const bool holds_tables, HoldsTables(**volume));
     if (!holds_tables) return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
   }
-  ASSIGN_OR_RETURN(auto volume,
-                   volumes_.Serve(volume_name, compute::MonotonicNow() + kOpenTimeout));
-  if (at == std::string::npos) return Wrap(name, std::move(volume));
-  ASSIGN_OR_RETURN(auto past, compute::Database::AsOf(std::move(volume), Lsn(lsn)));
+  if (at == std::string::npos)
+    volume = volumes_.Serve(name, compute::MonotonicNow() + kOpenTimeout);
+  RETURN_IF_ERROR(volume.status());
+  if (at == std::string::npos) return Wrap(name, *std::move(volume));
+  ASSIGN_OR_RETURN(auto past, AsOfCommit(*volume, Lsn(lsn)));
   return std::make_shared<TableVolume>(std::move(past), environment_);
 }
 

@@ -16,6 +16,8 @@ struct Job {
 
   Kind kind = Kind::kFreePages;
   std::string subject = {};  // a table's name or a stream's key
+
+  bool frees_space() const { return kind != Kind::kFillIndex && kind != Kind::kExpireItems; }
 };
 
 // Those that may have work. A step on a snapshot, whose changes are discarded, tells which have.

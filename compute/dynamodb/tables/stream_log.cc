@@ -84,8 +84,9 @@ absl::StatusOr<StreamPosition> StreamLog::Newest() { return FirstIn({.backward =
 
 absl::Status StreamLog::Append(StreamRecord::Event event, const Item& before, const Item& after) {
   INVARIANT(stream_.is_open());
-  ASSIGN_OR_RETURN(const StreamPosition last, Newest());
-  StreamRecord record{{last.counter + 1, store_.tag()}, store_.now_ms(), event};
+  ASSIGN_OR_RETURN(const auto last, tree_.List({.backward = true, .keys_only = true}, 1));
+  if (last.empty()) return DamagedPage(stream_.root);
+  StreamRecord record{{LeadingInteger(last.front().key) + 1, store_.tag()}, store_.now_ms(), event};
   if (stream_.has_old_images && Exists(before)) record.old_image = EncodeItem(before);
   if (stream_.has_new_images && Exists(after)) record.new_image = EncodeItem(after);
   if (record.old_image.empty() && record.new_image.empty())
@@ -102,7 +103,6 @@ absl::Status StreamLog::Check(StreamPosition position) {
 
 absl::StatusOr<StreamPosition> StreamLog::Before(StreamPosition position) {
   RETURN_IF_ERROR(Check(position));
-  if (position.counter == 0) return position;  // the shard's starting sequence number
   ASSIGN_OR_RETURN(const auto earlier,
                    Read({.to = OrderedInteger(position.counter), .backward = true}, 1));
   if (earlier.empty()) return Trimmed(kTooOld);

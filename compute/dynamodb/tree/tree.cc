@@ -101,7 +101,8 @@ absl::StatusOr<bool> Tree::ScanNode(Node node, size_t depth, KeyRange& range, Vi
   for (size_t n = 0; n < count && more; ++n) {
     if (node.is_leaf()) {
       const Cell cell = node.At(nth(n));
-      ASSIGN_OR_RETURN(const std::string value, ReadCellValue(pager_, cell));
+      ASSIGN_OR_RETURN(const std::string value,
+                       ReadCellValue(pager_, range.keys_only ? Cell() : cell));
       ASSIGN_OR_RETURN(more, visit(cell.key, value));
       continue;
     }

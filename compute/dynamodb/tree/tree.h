@@ -19,6 +19,7 @@ struct KeyRange {
   std::string from = {};
   std::string to = {};  // exclusive; empty: no end
   bool backward = false;
+  bool keys_only = false;
   size_t read_ahead = 4;  // leaves in the first call; it doubles up to kMaxReadAhead
 
   static constexpr size_t kMaxReadAhead = 64;

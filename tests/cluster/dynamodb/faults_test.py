@@ -91,7 +91,7 @@ class Faults(ClusterTest):
         late.catch_up()
         self.hexad("clone", "shop", "copy")
         self.db.delete_table(TableName="orders")
-        self.assertEqual(self.ids(f"{self.url}@{lsn}"), [1])
+        self.assertEqual(self.ids(f"{self.url}@{lsn + 1}"), [1])  # inside the next commit
         self.assertIn("past cannot", self.error_at(f"shop@{lsn}", "PutItem", TableName="orders", Item=key(9)))
         self.hexad("backtrack", "shop", "--to", before)
         self.db.put_item(TableName="orders", Item=key(3))
