@@ -59,7 +59,8 @@ def commands_in(page):
 def run(hexad, commands):
     """Returns the shell's exit code, and each command's output up to the first failure."""
     script = "".join(f"{{ {command}\n}} >../{index:03}.out 2>&1\n" for index, command in enumerate(commands))
-    environment = {name: value for name, value in os.environ.items() if not name.startswith(("PG", "HEXAD_DIR"))}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("PG", "HEXAD_DIR", "AWS"))}
+    environment.update(AWS_EC2_METADATA_DISABLED="true", no_proxy="*")
     environment.update(PATH=f"{hexad.parent}:{os.environ['PATH']}", PSQLRC=os.devnull)
     with scratch_directory(hexad) as root:
         shell = subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=root / "work", env=environment,

@@ -14,7 +14,8 @@ ROOT = THIS_FILE.parents[2]
 MAX_PAGE_BYTES = 20_000
 MAX_MANUAL_BYTES = 340_000
 # Features that the manual's budget did not plan for. Each of their pages has its own.
-FEATURE_PAGES = {ROOT / f"docs/guides/{name}.md" for name in ("branches", "engines", "shards")}
+FEATURE_PAGES = {page for name in ("branches", "engines", "shards", "dynamodb")
+                 for page in ROOT.glob(f"docs/*/{name}.md")}
 MAX_FEATURE_BYTES = 8_000
 INSTALL_SCRIPT = "cmake/install_manual.cmake"
 # These tests use made-up page names as input.
