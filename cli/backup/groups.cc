@@ -1,15 +1,37 @@
 #include "cli/backup/groups.h"
 
 #include <filesystem>
+#include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "cli/backup/archive.h"
 #include "cli/past.h"
 #include "cli/servers/groups.h"
 #include "cli/target.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
+namespace {
+
+// Only for advice: the restore reports any error.
+bool HasShard(BackupOptions options, int index) {
+  absl::StrAppend(&options.volume, "-", index);
+  const auto named = ResolveArchive(options.location);
+  if (!named.ok()) return false;
+  const auto archive = ReadArchive(*named, options, Listed::kQuickly);
+  return archive.ok() && !archive->series.empty();
+}
+
+absl::Status RestoreVolume(const Session& session, const BackupOptions& options) {
+  absl::Status restored = RunRestore(session, options);
+  if (!absl::IsNotFound(restored) || !HasShard(options, 1)) return restored;
+  control::Story story = control::StoryOf(restored);
+  story.next = absl::StrCat("it has ", options.volume, "-1; for a Redis Cluster, add --shards N");
+  return control::Failed(restored.code(), story);
+}
+
+}  // namespace
 
 absl::Status ForEachSeries(const Session& session, const BackupOptions& options,
                            absl::Status (*run)(const Session&, const BackupOptions&)) {
@@ -42,7 +64,7 @@ absl::Status SnapshotVolumeOrGroup(const Session& session, const BackupOptions& 
 }
 
 absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& options) {
-  if (options.shards == 0) return RunRestore(session, options);
+  if (options.shards == 0) return RestoreVolume(session, options);
   BackupOptions one = options;
   if (const auto target = ParseTarget(options.at, NowMicros());
       target.ok() && options.at != "now") {
@@ -51,6 +73,10 @@ absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& o
           {"each shard has its own LSNs", "", "give --at a time or a snapshot"});
     one.at = TimeText(target->time_us());  // the same for all
   }
+  if (HasShard(options, options.shards + 1)) {
+    std::cerr << "warning: the archive also has " << options.volume << "-" << options.shards + 1
+              << "; a group that lacks a shard does not start\n";
+  }
   const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;
   nlohmann::ordered_json shards = nlohmann::ordered_json::array();
   const auto restore = [&](int index) {
@@ -58,7 +84,11 @@ absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& o
     one.restore_as = absl::StrCat(name, "-", index);
     absl::Status restored = RunRestore(session, one);
     shards[index - 1] = session.Take();
-    return restored;
+    if (!absl::IsOutOfRange(restored)) return restored;
+    control::Story story = control::StoryOf(restored);
+    story.next =
+        "an idle shard's backup advances once a minute: wait, or use another time or a snapshot";
+    return control::Failed(restored.code(), story);
   };
   if (options.dry_run) {
     for (int index = 1; index <= options.shards; ++index) RETURN_IF_ERROR(restore(index));

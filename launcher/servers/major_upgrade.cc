@@ -86,10 +86,15 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   const auto spec = FindServerSpec(launcher, request.volume);
   if (spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
     const absl::Status restarted = RestartOldVersion(launcher, plain, lsn);
-    if (!restarted.ok())
-      launcher.options().say(
-          absl::StrCat(restarted.message(), "\nTo undo all of this command:  ",
-                       control::Command({"backtrack", request.volume, "--to", absl::StrCat(lsn)})));
+    if (restarted.ok()) {
+      control::Story story = control::StoryOf(upgraded);
+      story.what =
+          "volume " + request.volume + " was not upgraded, and its old version serves again";
+      return control::Failed(upgraded.code(), story);
+    }
+    launcher.options().say(
+        absl::StrCat(restarted.message(), "\nTo undo all of this command:  ",
+                     control::Command({"backtrack", request.volume, "--to", absl::StrCat(lsn)})));
   }
   return upgraded;
 }

@@ -45,7 +45,7 @@ find_new_version() {
 # Other hosts try next, and report the stored reason. Without space, they report an interruption.
 fail_upgrade() {
   printf '%s\n' "$upgrade_lsn $1" >upgrade-attempt || echo 'hexad: the reason was not stored' >&2
-  refuse "the upgrade to $upgrade $1" "repeat it when the cause is gone; $(suggest "$engine" "$volume") starts $data_version"
+  refuse "the upgrade to $upgrade $1" "repeat it when the cause is gone; if the server is down, $(suggest "$engine" "$volume") starts $data_version"
 }
 
 # Each request gets one attempt.

@@ -91,7 +91,7 @@ upgrade_data() {
   link_data >"$recipe_dir/errors" 2>&1 || abandon_upgrade
   if [ "${data_version%%.*}" -lt 17 ]; then
     slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 ! -name 'hexad_replica_*' -printf ' %f')
-    notice "the upgrade disables any subscriptions${slots:+, and drops the replication slots$slots}"
+    notice "any subscription would now skip its rows, so create it anew${slots:+; the upgrade drops the replication slots$slots}"
   fi
   cp -p lineage upgrade/lineage
   mv -T data upgrade/old

@@ -145,6 +145,9 @@ class LocalShardCases(ShardCases):
         self.hexad("backup", "snapshot", "carts", "full")
         ask(self.serve("carts"), "del", "a")
         self.hexad("backup", "stop", "carts")
+        self.assertIn("--shards", self.attempt("restore", archive, "carts", "--as", "back", *key).stderr)
+        self.assertIn("also has carts-3", self.hexad("restore", archive, "carts", "--shards", "2", "--as", "back",
+                                                     "--dry-run", *key))
         self.hexad("restore", archive, "carts", "--shards", "3", "--as", "back", "--at", "full", *key)
         self.assert_has(self.serve("back", *self.serve_options), "abc")
 
