@@ -73,6 +73,7 @@ absl::StatusOr<std::string> RunBatchGet(const Batch& batch, Store& store) {
     for (; next < part.end && bytes < kMaxBatchReadBytes && !out.IsFull(); ++next) {
       ASSIGN_OR_RETURN(Item item, bound[next].Read(store, usage, part.is_consistent));
       bytes += ItemSize(item);
+      if (bytes > kMaxBatchReadBytes) break;
       if (Exists(item)) WriteItem(out, {}, part.clauses.Projected(std::move(item)));
     }
     out.End();

@@ -73,6 +73,11 @@ absl::StatusOr<Plan> PlanUntagResource(const Request& request) {
 absl::StatusOr<Plan> PlanListTagsOfResource(const Request& request) {
   ASSIGN_OR_RETURN(const std::string table, TaggedTable(request));
   return [table](Store& store) -> absl::StatusOr<std::string> {
+    // AWS checks the access to an ARN before its existence.
+    if (const absl::Status found = store.FindTable(table).status();
+        ErrorType(found) == kNotFoundError) {
+      return ApiError("AccessDeniedException", std::string(found.message()));
+    }
     ASSIGN_OR_RETURN(const std::vector<Tag> tags, ReadTags(store, table));
     JsonWriter out;
     out.Array("Tags");

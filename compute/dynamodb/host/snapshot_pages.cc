@@ -48,7 +48,8 @@ absl::StatusOr<std::vector<std::string>> SnapshotPages::Read(std::span<const Pag
   std::vector<std::string> read;
   size_t next = 0;
   for (const PageId page : pages) {
-    if (next < together.size() && cold[next] == page && together[next++].ok()) {
+    const bool was_fetched = next < together.size() && cold[next] == page;
+    if (was_fetched && together[next++].ok()) {
       read.push_back(std::move(together[next - 1]->page));
       continue;
     }

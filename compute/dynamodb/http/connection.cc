@@ -16,7 +16,9 @@ constexpr std::chrono::seconds kTransferTimeoutUnderPressure{2};
 
 // Each JSON value takes about a hundred bytes once it is parsed.
 size_t MemoryToHandle(const std::string& body) {
-  const auto values = static_cast<size_t>(std::ranges::count(body, ','));
+  const auto values =
+      static_cast<size_t>(std::ranges::count(body, ',') + std::ranges::count(body, '[') +
+                          std::ranges::count(body, '{'));
   return 2 * body.size() + std::min(values * 128, HttpContext::kMaxBufferedBytes / 2);
 }
 

@@ -58,8 +58,11 @@ absl::StatusOr<std::optional<HttpRequest>> HttpParser::Next() {
   boost::beast::error_code error;
   size_t used = 0;
   while (!error && used < unparsed_.size() && !state_->is_done()) {
+    const bool in_header = !state_->is_header_done();
     used += state_->put(boost::asio::const_buffer(unparsed_.data() + used, unparsed_.size() - used),
                         error);
+    // Beast's own limit does not count the lines that it has consumed.
+    if (in_header && parsed_bytes_ + used > kMaxHeaderBytes) error = http::error::header_limit;
   }
   unparsed_.erase(0, used);
   parsed_bytes_ += used;

@@ -96,7 +96,8 @@ absl::StatusOr<bool> Tree::ScanNode(Node node, size_t depth, KeyRange& range, Vi
       range.to.empty() ? node.size() : node.Find(range.to) + (node.is_leaf() ? 0 : 1);
   const size_t count = end - std::min(first, end);
   const auto nth = [&](size_t n) { return range.backward ? end - 1 - n : first + n; };
-  bool has_leaves = false;
+  // A short read first learns whether the children are leaves.
+  bool reads_ahead = depth > 0 && range.read_ahead == KeyRange::kMaxReadAhead;
   bool more = true;
   for (size_t n = 0; n < count && more; ++n) {
     if (node.is_leaf()) {
@@ -106,14 +107,14 @@ absl::StatusOr<bool> Tree::ScanNode(Node node, size_t depth, KeyRange& range, Vi
       ASSIGN_OR_RETURN(more, visit(cell.key, value));
       continue;
     }
-    if (has_leaves && !pager_.Has(node.ChildAt(nth(n)))) {
+    if (reads_ahead && !pager_.Has(node.ChildAt(nth(n)))) {
       std::vector<PageId> ahead(std::min(range.read_ahead, count - n));
       for (size_t i = 0; i < ahead.size(); ++i) ahead[i] = node.ChildAt(nth(n + i));
       RETURN_IF_ERROR(pager_.Load(ahead));
       range.read_ahead = std::min(2 * range.read_ahead, KeyRange::kMaxReadAhead);
     }
     ASSIGN_OR_RETURN(const Node child, ReadNode(node.ChildAt(nth(n)), depth + 1));
-    has_leaves = child.is_leaf();
+    reads_ahead = child.is_leaf();
     ASSIGN_OR_RETURN(more, ScanNode(child, depth + 1, range, visit));
   }
   return more;
