@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/dynamodb/tables/store.h"
+#include "control/admin_client.h"
 #include "control/upgrade.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"

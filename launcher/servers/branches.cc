@@ -162,7 +162,7 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
 
 absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, const BranchRequest& request) {
   const std::string& name = request.clone.name();
-  const absl::Status raced = absl::AbortedError("another command has changed volume " + name);
+  absl::Status raced = absl::AbortedError("another command has changed volume " + name);
   ASSIGN_OR_RETURN(const BranchPlan plan, PlanBranch(launcher, request));
   Branch branch{.was_reset = request.reset && (plan.existing || plan.server),
                 .was_serving = plan.existing && plan.server && !plan.server->stopped};

@@ -76,7 +76,7 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   ASSIGN_OR_RETURN(const uint64_t lsn, RecoverLastCommit(launcher, request.volume));
   launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", lsn));
   request.upgrade = {version, lsn};
-  const absl::Status upgraded = site.serve(launcher, request).status();
+  absl::Status upgraded = site.serve(launcher, request).status();
   if (upgraded.ok()) {
     // Standbys still have the request, and would repeat the upgrade after a backtrack.
     ASSIGN_OR_RETURN(const RunningServer server, site.serve(launcher, plain));

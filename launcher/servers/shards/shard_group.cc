@@ -89,7 +89,7 @@ absl::Status CheckGroupComplete(const ShardSpec& group) {
 }
 
 absl::StatusOr<ShardSpec> PlanGroup(const Launcher& launcher, const std::string& name, int count) {
-  const ShardSpec group{.group = name, .group_id = RandomId(), .index = 1, .count = count};
+  ShardSpec group{.group = name, .group_id = RandomId(), .index = 1, .count = count};
   RETURN_IF_ERROR(CheckVolumeName(group.VolumeOf(count)));
   if (std::ranges::count(AllProcesses(launcher.record()), name) > 0)
     return control::Refused(
