@@ -1,0 +1,18 @@
+"""The behaviour that AWS documents for DynamoDB. Errors are compared by type, not by AWS's wording."""
+from harness import main
+from item_cases import ItemCases
+from model_cases import ModelCases
+from notation import TablesTest
+from range_cases import RangeCases
+from table_cases import TableCases
+
+
+class ApiTest(ItemCases, RangeCases, TableCases, ModelCases, TablesTest):
+    def test_documented_behaviour(self):
+        for check in self.checks():
+            with self.subTest(check.__name__):
+                check()
+
+
+if __name__ == "__main__":
+    main()
