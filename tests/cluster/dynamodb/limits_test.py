@@ -12,7 +12,12 @@ from notation import INVALID, MALFORMED, TablesTest, column, definitions, expres
 KEY = item(p="a")
 MAX_ITEM_BYTES = 400 << 10
 MAX_CHECK_S = 30  # the machine may be busy
-MAX_PEAK_MIB = 512  # includes 256 MiB of buffers, and the page cache
+MAX_GROWTH_MIB = 384  # during one check; buffers may take 256
+MAX_PEAK_MIB = 768  # with the pages that earlier checks left in the cache
+
+
+def peak_mib(process):
+    return int(re.search(r"VmHWM:\s+(\d+)", (process / "status").read_text())[1]) >> 10
 
 
 def sized(p, size):
@@ -38,14 +43,13 @@ class LimitsTest(HttpCases, TablesTest):
         for check in self.checks():
             with self.subTest(check.__name__), contextlib.ExitStack() as self.sockets:
                 (process / "clear_refs").write_text("5")  # resets VmHWM
-                started = time.monotonic()
+                started, before = time.monotonic(), peak_mib(process)
                 self.create(check.__name__)
                 check()
-                seconds = time.monotonic() - started
-                peak = int(re.search(r"VmHWM:\s+(\d+)", (process / "status").read_text())[1]) >> 10
-                print(f"{check.__name__}: {seconds:.1f} s, {peak} MiB")
+                seconds, peak = time.monotonic() - started, peak_mib(process)
+                print(f"{check.__name__}: {seconds:.1f} s, from {before} to {peak} MiB")
                 self.assertLess(seconds, MAX_CHECK_S)
-                self.assertLess(peak, MAX_PEAK_MIB)
+                self.assertLess(peak, min(before + MAX_GROWTH_MIB, MAX_PEAK_MIB))
 
     def expect_limit(self, limit, operation, request_for):
         self.expect(INVALID, operation, **request_for(limit + 1))
