@@ -115,7 +115,7 @@ hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test cluster
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
-hexad_run_in(first cluster.mirror.switch_test)
+hexad_run_in(first cluster.mirror.switch_test cluster.dynamodb.api_test)
 # CI has no time for these. It has other tests of the same features.
 set(slow_tests
     cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
@@ -123,7 +123,7 @@ set(slow_tests
     repair_cycles_test repair_status_test sql_killed_test standby_test survey_size_test time_travel_input_test
     write_sweep_test writer_killed_test
     backup.bad_cases_test backup.engines_test backup.histories_test backup.lifecycle_test backup.limits_test
-    backup.s3_test chaos.soak_test
+    backup.s3_test chaos.soak_test dynamodb.counters_test
     healing.addresses_test healing.copies_test healing.inherited_pages_test healing.lost_pages_test
     healing.mount_points_test healing.recover_test healing.replace_all_test
     healing.restores_test healing.returns_test healing.value_files_test healing.writers_test
