@@ -105,4 +105,5 @@ LIST
   return 1
 }
 is_newer() { [ "$1" != "$2" ] && printf '%s\n' "$2" "$1" | sort -CV; }
+# shellcheck disable=SC2317 # a recipe may replace it
 record_version() { store version "$version"; }

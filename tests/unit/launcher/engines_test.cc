@@ -231,9 +231,9 @@ TEST_F(ServeScript, AFolderOfNoEngineIsLeftAlone) {
 TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
   engine_ = Postgres();
   Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
-  EXPECT_EQ(ExpectRefusal().next,
-            "apt-get install postgresql-8; if this Debian lacks it, add the apt source of the "
-            "release that has it (docs/guides/upgrades.md)");
+  EXPECT_EQ(
+      ExpectRefusal().next,
+      "apt-get install postgresql-8 (docs/guides/engines.md), or: hexad postgres shop --bin DIR");
 }
 
 // With secrets a script has all variables. Each engine gets them all, so some are unused (SC2034).
