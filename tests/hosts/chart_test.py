@@ -88,7 +88,7 @@ class Chart(unittest.TestCase):
         placement = {"nodeSelector": {"disk": HOSTILE[3]}, "tolerations": [{"operator": "Exists"}],
                      "affinity": {"nodeAffinity": {}}, "priorityClassName": "123"}
         plain, placed = pods(), pods(**placement, podLabels={"team": "no", "app.kubernetes.io/name": "other"})
-        self.assertEqual(len(placed), 5)
+        self.assertEqual(len(placed), 6)
         for before, after in zip(plain, placed):
             self.assertEqual(after["spec"], before["spec"] | placement)
             self.assertEqual(after["metadata"]["labels"], before["metadata"]["labels"] | {"team": "no"})
