@@ -13,10 +13,6 @@ THIS_FILE = pathlib.Path(__file__).resolve()
 ROOT = THIS_FILE.parents[2]
 MAX_PAGE_BYTES = 20_000
 MAX_MANUAL_BYTES = 340_000
-# Features that the manual's budget did not plan for. Each of their pages has its own.
-FEATURE_PAGES = {page for name in ("branches", "engines", "shards", "dynamodb")
-                 for page in ROOT.glob(f"docs/*/{name}.md")}
-MAX_FEATURE_BYTES = 8_000
 INSTALL_SCRIPT = "cmake/install_manual.cmake"
 # These tests use made-up page names as input.
 EXEMPT = {THIS_FILE, ROOT / "tests/unit/source_rules_test.cc"}
@@ -103,9 +99,7 @@ class Links(unittest.TestCase):
 
     def test_the_manual_is_within_its_budget(self):
         pages = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", *(ROOT / "docs").rglob("*.md")]
-        self.assertLessEqual(sum(page.stat().st_size for page in set(pages) - FEATURE_PAGES), MAX_MANUAL_BYTES)
-        for page in FEATURE_PAGES:
-            self.assertLessEqual(page.stat().st_size, MAX_FEATURE_BYTES, page)
+        self.assertLessEqual(sum(page.stat().st_size for page in pages), MAX_MANUAL_BYTES)
 
 
 class InstalledManual(unittest.TestCase):
