@@ -50,7 +50,8 @@ absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
   for (const absl::string_view line : absl::StrSplit(absl::StrJoin(nodes, ""), '\n')) {
     const std::vector<std::string> row = absl::StrSplit(line, ' ');
     for (size_t i = kLink + 1; i < row.size(); ++i) {
-      if (row[kLink] != "connected" || absl::StrContains(row[kFlags], "fail"))
+      if (row[kLink] != "connected" || absl::StrContains(row[kFlags], "fail") ||
+          absl::StrContains(row[1], ":0@"))
         return absl::UnavailableError("it does not reach the shard at " + row[1]);
       if (row[i].starts_with('[')) {
         view.has_moving_slot = true;

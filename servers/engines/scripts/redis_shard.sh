@@ -1,11 +1,14 @@
 # Redis as one shard of a group (docs/guides/shards.md). A node's id is its number, followed by $group_id.
 
+# Nothing listens here. Valkey takes a node with the flag noaddr for failed, for two node timeouts.
+unknown_address=127.0.0.1:0@0
+
 # Each shard starts with the same table, so nobody has to assign slots.
 initial_nodes() {
   for number in $(seq "$shard_count"); do
-    flags=master,noaddr
-    [ "$number" != "$shard" ] || flags=myself,master
-    printf '%024d%s :0@0 %s - 0 0 %s disconnected %s-%s\n' "$number" "$group_id" "$flags" "$number" \
+    place="$unknown_address master"
+    [ "$number" != "$shard" ] || place=":0@0 myself,master"
+    printf '%024d%s %s - 0 0 %s disconnected %s-%s\n' "$number" "$group_id" "$place" "$number" \
       $(((number - 1) * 16384 / shard_count)) $((number * 16384 / shard_count - 1))
   done
   echo "vars currentEpoch $shard_count lastVoteEpoch 0"
@@ -14,11 +17,11 @@ initial_nodes() {
 # A clone keeps the slots, also those that are moving, but no id or address of its parent's nodes.
 # Peers learn this shard's address from its first ping.
 update_nodes() {
-  awk -v old="$old_group_id" -v new="$group_id" -v peers="$shard_addresses" '
+  awk -v old="$old_group_id" -v new="$group_id" -v peers="$shard_addresses" -v unknown="$unknown_address" '
     BEGIN { split(peers, address, " ") }
     $1 == "vars" { print; next }
     substr($1, 25) != old { if (old "" == new) print; next }
-    old "" != new { gsub(old, new); $2 = ":0@0"; if ($3 !~ /myself/) $3 = "master,noaddr" }
+    old "" != new { gsub(old, new); $2 = ":0@0"; if ($3 !~ /myself/) { $2 = unknown; $3 = "master" } }
     { known = address[substr($1, 1, 24) + 0] }
     $3 ~ /^master/ && known ~ /^[0-9]/ { sub(/^[^,]*/, known, $2); $3 = "master" }
     { print }'
