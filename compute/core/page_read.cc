@@ -27,6 +27,13 @@ void PageReadCore::Await(Instant now) {
   }
 }
 
+void PageReadCore::JoinRun() {
+  if (preferred_.has_value() || asked_.size() != 1 || asked_.front().late_at == Instant::Never())
+    return;
+  Prefer(asked_.front().member);
+  asked_.front().late_at = asked_.front().late_at + kRunTakes;
+}
+
 Duration PageReadCore::Patience(const PageSources::Pg& pg, int member) const {
   const Duration own = pg.selector.HedgeAfter(member);
   if (pg.selector.HasFailed(member)) return own;

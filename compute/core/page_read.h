@@ -98,6 +98,8 @@ class PageReadCore {
     preferred_ = member;
     is_timed_ = false;
   }
+  // The same for one that was asked already, and turns out to travel with many others.
+  void JoinRun();
   void Step(const PageReadInput& in, Instant now, Effects& out);
   // From now on somebody waits for it: who is late by then has the usual time left.
   void Await(Instant now);

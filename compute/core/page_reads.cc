@@ -11,13 +11,22 @@ uint64_t PageReads::Start(const quorum::ReadPage& question, bool awaited, Instan
                           Effects& out) {
   const uint64_t read = ++last_;
   const auto at = reads_.try_emplace(read, sources_, question, awaited, now).first;
-  const bool continues = run_.has_value() && run_->at == now && run_->pg == question.to.pg &&
-                         run_->last.value() + 1 == question.page.value();
-  if (continues) at->second.Prefer(run_->member);
+  constexpr size_t kManyPages = 16;
+  size_t before = 0;
+  bool is_next = false;
+  if (run_.has_value() && run_->at == now && run_->pg == question.to.pg) {
+    before = run_->pages;
+    is_next = run_->last.value() + 1 == question.page.value();
+    if (before >= kManyPages || is_next) at->second.Prefer(run_->member);
+  }
+  if (before == kManyPages && !is_next) {
+    for (auto earlier = reads_.lower_bound(read - before); earlier != at; ++earlier)
+      earlier->second.JoinRun();
+  }
   const size_t first = out.asks.size();
   Step(at, PageReadTick{}, now, out);
   if (out.asks.size() > first)
-    run_ = Run{now, question.to.pg, question.page, out.asks[first].member};
+    run_ = Run{now, question.to.pg, question.page, out.asks[first].member, before + 1};
   return read;
 }
 

@@ -57,13 +57,14 @@ class PageReads {
   void CheckInvariants() const;
 
  private:
-  // Consecutive pages that were asked for at one instant. One segment serves them all, in one pass
-  // over its store; a choice for each page would scatter them over many calls.
+  // Pages that were asked for at one instant. If they are consecutive or many, one segment serves them
+  // all; a choice for each page would scatter them over many calls.
   struct Run {
     Instant at;
     PgId pg;
     PageNo last;
     int member = 0;
+    size_t pages = 0;
   };
   using Reads = std::map<uint64_t, PageReadCore>;
   void Step(Reads::iterator at, const PageReadInput& input, Instant now, Effects& out);

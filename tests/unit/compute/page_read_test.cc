@@ -218,6 +218,19 @@ TEST_F(PageReadTest, ARunOfPagesGoesToOneSegmentWhichHasMoreTimeForIt) {
   EXPECT_GE(reads.hedged(), 41U);
 }
 
+TEST_F(PageReadTest, ManyScatteredPagesAreARunToo) {
+  PageReads reads(1);
+  reads.sources() = sources_;
+  PageReads::Effects out;
+  for (uint32_t page = 40; page > 0; --page)
+    reads.Start(*sources_.QuestionFor(PageNo(page), kReadPoint, kReadPoint), true, now_, out);
+  EXPECT_GE(std::ranges::count(out.asks, out.asks.back().node, &PageReads::Ask::node), 25);
+  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge, out);
+  EXPECT_EQ(reads.hedged(), 0U);
+  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge + PageReadCore::kRunTakes, out);
+  EXPECT_EQ(reads.hedged(), 40U);
+}
+
 TEST_F(PageReadTest, AnAnswerThatMakesNoPageIsAskedOfAnotherSegment) {
   Start();
   Step(SegmentAnswered{asked_[0], quorum::PageRead{kReadPoint, kReadPoint, BytesRef::Own("torn"), 0,
