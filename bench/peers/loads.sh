@@ -1,5 +1,5 @@
 # The loads and their clients: sysbench for Hexad, PostgreSQL and MariaDB, pgbench for the two that speak PostgreSQL's
-# protocol, and hexad-bench-peers (programs/) for the upserts of etcd and dqlite. Sourced by run.
+# protocol, and hexad-bench-peers (programs/) for etcd, dqlite and DynamoDB. Sourced by run.
 rows=10000
 hexad_page_size=4096
 mount_page_size=8192
@@ -10,12 +10,13 @@ rotated() {
   echo "$@" "$shift_first"
 }
 
-has_own_client() { [[ $1 == etcd || $1 == dqlite ]]; }
+has_own_client() { [[ $1 == etcd || $1 == dqlite || $1 == dyna* ]]; }
 
 systems_of() {
   local system
   for system in $systems; do
-    if has_own_client "$system" && [[ $1 != upsert ]]; then continue; fi
+    if [[ $1 == get && $system != dyna* ]]; then continue; fi
+    if has_own_client "$system" && [[ $1 != upsert && $1 != get ]]; then continue; fi
     if [[ $1 == real-size* && ($system != postgresql* || $system == *-floor) ]]; then continue; fi
     if [[ $1 != pgbench-* || $system != mariadb* ]]; then echo "$system"; fi
   done
@@ -34,7 +35,7 @@ check_loads() {
   local load
   for load in $loads; do
     case $load in
-      upsert | pgbench-simple | pgbench-extended | pgbench-prepared | pgbench-init | real-size | real-size-text) ;;
+      upsert | get | pgbench-simple | pgbench-extended | pgbench-prepared | pgbench-init | real-size | real-size-text) ;;
       *) [[ $load != pgbench-* ]] && sysbench "$load" help >/dev/null 2>&1 || refuse "unknown load $load" "bench/peers/run --help" ;;
     esac
   done
@@ -74,7 +75,7 @@ load_cell() {
   fi || fail "$2 with $3 clients on $1 gave no result"
 }
 
-own_client_cell() { "$programs/hexad-bench-peers" upsert "$1" "$(on "$1" address)" "$rows" "$3" "$seconds" | sed 's/$/ 0/'; }
+own_client_cell() { "$programs/hexad-bench-peers" "$2" "$1" "$(on "$1" address)" "$rows" "$3" "$seconds" | sed 's/$/ 0/'; }
 
 # SYSTEM LOAD CLIENTS: one cell, as load clients system tps p50 p99 errors/s.
 load_measure() {

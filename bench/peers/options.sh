@@ -1,5 +1,5 @@
 # The options of run: their defaults, the help, and the refusals. Sourced by run.
-known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-floor mariadb mariadb-hexad mariadb-floor etcd dqlite"
+known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-floor mariadb mariadb-hexad mariadb-floor etcd dqlite dynamodb-hexad dynalite dynalite-hexad"
 systems="hexad postgresql mariadb"
 loads="upsert pgbench-prepared oltp_insert oltp_update_non_index oltp_write_only oltp_point_select"
 clients="1 16 64"
@@ -24,6 +24,7 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
   --clients "N ..."       connections at once ($clients)
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
+                          dynamodb-hexad, dynalite (unsynced) and dynalite-hexad (syncing, on a mount), which run upsert and get,
                           postgresql-alone, postgresql-hexad and mariadb-hexad (on volumes of Hexad),
                           postgresql-floor and mariadb-floor (the limits of those two: FUSE and six nodes without any logic)
   --distance TIME         added to every link between zones, each way: 0.5ms, 500us; at most 100ms
@@ -123,6 +124,7 @@ read_options() {
       refuse "$word runs none of the loads $loads" "--loads upsert"
   done
   [[ -z $delayed || "$systems " != *"-floor "* ]] || refuse "the floor has no relay for --distance and --disk" "leave out the floor, or the delays"
+  [[ -z $delayed || $systems != *dyna* ]] || refuse "the servers of DynamoDB take no --distance or --disk" "leave out the delays"
   [[ -z $bytes || $loads != *pgbench-init* ]] || refuse "--bytes does not support pgbench-init" "leave out one of them"
   [[ -z $bytes || $loads != *real-size* ]] || refuse "real-size always counts log bytes" "leave out --bytes"
   [[ -z $bytes || " $systems " == *"hexad "* ]] || refuse "--bytes counts the log of the system hexad, and of servers on it" "add hexad to --systems"

@@ -35,12 +35,17 @@ BEGIN {
   pairs = split("hexad/postgresql-4of6 hexad/etcd hexad/dqlite hexad/postgresql hexad/mariadb " \
                 "postgresql-hexad/postgresql postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone " \
                 "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor " \
+                "dynamodb-hexad/dynalite-hexad dynamodb-hexad/dynalite dynamodb-hexad/postgresql-4of6 " \
                 "mariadb-hexad/mariadb mariadb-floor/mariadb mariadb-hexad/mariadb-floor", pair, " ")
   if (delays == "") {
     aim_at("hexad/postgresql-4of6", "upsert", 1, 2, 2.5)
     aim_at("postgresql-hexad/postgresql-4of6", "upsert", 1.1, 1.5, 2)
     aims["postgresql-hexad/postgresql-4of6", "pgbench-init", 1] = 1.5
     aim_at("mariadb-hexad/mariadb", "oltp_write_only", 0, 1.5, 1.5)
+    aim_at("dynamodb-hexad/dynalite-hexad", "upsert", 0, 4, 4)
+    aim_at("dynamodb-hexad/dynalite", "upsert", 0, 1, 1)
+    aim_at("dynamodb-hexad/postgresql-4of6", "upsert", 0, 1.5, 1.5)
+    aims["dynamodb-hexad/dynalite", "get", 16] = 3
     n = split("load 1 0.8 scan-cold 1 0.5 scan-warm 1 0.8 read-0-10s 16 0.35 read-30-40s 16 0.8 read-warm 1 0.9 " \
               "read-warm 16 0.9 create-index 1 0.6 tpc-b 16 0.8", real, " ")
     for (i = 1; i < n; i += 3) aims["postgresql-hexad/postgresql", "real/" real[i], real[i + 1]] = real[i + 2]

@@ -1,4 +1,4 @@
-// hexad-bench-peers: the client for etcd and dqlite, and the probes of bench/peers/run.
+// hexad-bench-peers: the client for etcd, dqlite and DynamoDB, and the probes of bench/peers/run.
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "bench/peers/programs/dqlite_client.h"
+#include "bench/peers/programs/dynamodb_client.h"
 #include "bench/peers/programs/etcd_client.h"
 #include "bench/peers/programs/probes.h"
 #include "bench/peers/programs/upserts.h"
@@ -17,8 +18,9 @@ using Words = std::vector<std::string>;
 
 constexpr int kFillingClients = 64;
 constexpr char kUsage[] = R"(usage (bench/peers/run calls this program; numbers are above 0):
-  upsert etcd|dqlite ADDRESS KEYS CLIENTS SECONDS   prints upserts a second, p50 and p99 in ms
-  fill etcd|dqlite ADDRESS KEYS                     writes every key once
+  upsert SYSTEM ADDRESS KEYS CLIENTS SECONDS        prints upserts a second, p50 and p99 in ms
+  get SYSTEM ADDRESS KEYS CLIENTS SECONDS           the same for DynamoDB's GetItem
+  fill SYSTEM ADDRESS KEYS                          writes every key once
   dqlite-voter LEADER ID ADDRESS                    adds a voting member
   round-trip LISTEN VIA                             prints p50 and p99 in ms
   fsync FILE                                        prints p50 and p99 in ms)";
@@ -29,8 +31,11 @@ bool Positive(const std::string& word, int& number) {
   return absl::SimpleAtoi(word, &number) && number > 0;
 }
 
-absl::StatusOr<std::unique_ptr<Store>> ConnectTo(const std::string& system,
-                                                 const std::string& address) {
+absl::StatusOr<std::unique_ptr<Store>> ConnectTo(const Words& words) {
+  const std::string& system = words[1];
+  const std::string& address = words[2];
+  if (system.starts_with("dyna")) return ConnectToDynamodb(address, words[0] == "get");
+  if (words[0] == "get") return Usage();
   if (system == "etcd") return ConnectToEtcd(address);
   if (system == "dqlite") return ConnectToDqlite(address);
   return Usage();
@@ -50,7 +55,7 @@ absl::Status Upsert(const Words& words) {
     return Usage();
   }
   load.duration = std::chrono::seconds(seconds);
-  const auto store = ConnectTo(words[1], words[2]);
+  const auto store = ConnectTo(words);
   if (!store.ok()) return store.status();
   const auto figures = RunUpserts(**store, load);
   if (!figures.ok()) return figures.status();
@@ -61,7 +66,7 @@ absl::Status Upsert(const Words& words) {
 absl::Status Fill(const Words& words) {
   int keys = 0;
   if (!Positive(words[3], keys)) return Usage();
-  const auto store = ConnectTo(words[1], words[2]);
+  const auto store = ConnectTo(words);
   return store.ok() ? FillKeys(**store, kFillingClients, keys) : store.status();
 }
 
@@ -69,7 +74,7 @@ absl::Status Run(const Words& words) {
   const auto is = [&](const char* verb, size_t arguments) {
     return words.size() == arguments + 1 && words[0] == verb;
   };
-  if (is("upsert", 5)) return Upsert(words);
+  if (is("upsert", 5) || is("get", 5)) return Upsert(words);
   if (is("fill", 3)) return Fill(words);
   if (int id = 0; is("dqlite-voter", 3) && Positive(words[2], id)) {
     return AddDqliteVoter(words[1], static_cast<uint64_t>(id), words[3]);
