@@ -276,6 +276,9 @@ void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
     }
     CheckCacheFile(volume, findings);
   }
+  for (const control::Story& problem : cluster.dynamodb_problems) {
+    findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
+  }
 }
 
 }  // namespace hexad::cli

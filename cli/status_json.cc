@@ -179,6 +179,12 @@ Json ServerProblemsJson(const control::ServerStatus& status) {
   return problems;
 }
 
+Json TablesJson(const control::TablesPicture& tables) {
+  Json json = Json::parse(tables.description);
+  if (json.is_object()) json["url"] = tables.url;
+  return json;
+}
+
 Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture& cluster) {
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   const bool writable = control::TakesWrites(volume, cluster);
@@ -213,6 +219,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},
       {"leases", leases},
       {"sql", TextOrNull(volume.sql)},
+      {"dynamodb", volume.tables ? TablesJson(*volume.tables) : Json(nullptr)},
       {"role", TextOrNull(volume.role)},
       {"writer", TextOrNull(volume.writer)},
       {"writer_pid", volume.writer_pid == 0 ? Json(nullptr) : Json(volume.writer_pid)},
@@ -307,6 +314,7 @@ Json StatusJson(const control::ClusterPicture& cluster) {
           {"version", proto::ThisRelease().version},
           {"commit", proto::ThisCommit()},
           {"servers_error", TextOrNull(cluster.servers_error)},
+          {"dynamodb_problems", ServerProblemsJson({.problems = cluster.dynamodb_problems})},
           {"spreading", cluster.spread ? ToJson(*cluster.spread) : Json(nullptr)},
           {"computes", computes},
           {"connect", TextOrNull(cluster.connect)},

@@ -226,6 +226,8 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
       << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume)
       << ServerZone(volume.server_status, cluster);
   if (!volume.sql.empty()) out << "   sql " << volume.sql;
+  if (volume.tables)
+    out << "\n  DynamoDB " << volume.tables->url << "   " << volume.tables->summary;
   out << "\n";
   out << "  Write quorum " << slack.write_need << "/" << slack.of << " "
       << WriteVerdict(volume, slack, cluster, colour) << " (" << slack.up << " up"
@@ -418,6 +420,10 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
           << "\n";
     }
     PrintReplicas(volume, how.colour, out);
+  }
+  for (const control::Story& problem : cluster.dynamodb_problems) {
+    out << Paint(problem.what, Colour::kWarning, how.colour) << ": " << problem.why
+        << ".  Next: " << problem.next << "\n";
   }
   PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);

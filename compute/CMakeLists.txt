@@ -34,13 +34,14 @@ hexad_library(hexad_compute_sql
 # hexad-compute alone needs these. They write a log, and the engine does not.
 hexad_library(hexad_compute_server DIRECTORIES server LINK hexad_compute_host hexad_process spdlog::spdlog)
 
-# DynamoDB's API: ring 0, its commits on a volume, HTTP, and the server.
+# DynamoDB's API: ring 0, its commits on a volume, signatures and clients, HTTP, and the server.
 hexad_library(hexad_dynamodb_core
               DIRECTORIES dynamodb/values dynamodb/tree dynamodb/expressions dynamodb/tables dynamodb/api
               LINK hexad_quorum absl::str_format absl::civil_time absl::time simdjson::simdjson OpenSSL::Crypto)
 hexad_library(hexad_dynamodb_host DIRECTORIES dynamodb/host LINK hexad_dynamodb_core hexad_compute_pages)
+hexad_library(hexad_dynamodb_wire DIRECTORIES dynamodb/wire LINK hexad_dynamodb_core hexad_process PkgConfig::curl)
 hexad_library(hexad_dynamodb_http DIRECTORIES dynamodb/http
-              LINK hexad_dynamodb_core hexad_compute_runners spdlog::spdlog Boost::headers ZLIB::ZLIB
+              LINK hexad_dynamodb_wire hexad_compute_runners OpenSSL::SSL spdlog::spdlog Boost::headers ZLIB::ZLIB
               APART dynamodb/http/message.cc) # Boost has an Asio of its own
 hexad_library(hexad_dynamodb_server DIRECTORIES dynamodb/server
               LINK hexad_dynamodb_host hexad_dynamodb_http hexad_compute_server)

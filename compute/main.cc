@@ -62,7 +62,7 @@ struct Flags {
   std::string listen = "127.0.0.1:0";
   std::string metrics;
   std::string sql;
-  std::string dynamodb;
+  dynamodb::ServerOptions dynamodb;
   std::string password_file;
   std::string log_level = "info";
   std::vector<std::string> volumes;
@@ -216,6 +216,16 @@ absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, Replic
                       [&volumes](const std::string& name) { return volumes.Serve(name); });
 }
 
+absl::StatusOr<std::unique_ptr<dynamodb::Server>> StartDynamodb(const Flags& flags,
+                                                                dynamodb::VolumeSource volumes,
+                                                                metrics::MetricsServer& metrics) {
+  dynamodb::ServerOptions options = flags.dynamodb;
+  options.computes_file = flags.computes;
+  if (options.address.starts_with(':'))
+    options.address.insert(0, flags.listen, 0, flags.listen.rfind(':'));
+  return dynamodb::Server::Start(options, volumes, metrics);
+}
+
 std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
                                           const std::shared_ptr<const ClusterNodes>& nodes,
                                           metrics::MetricsServer& server) {
@@ -245,6 +255,8 @@ int RunReplica(const Flags& flags, const sigset_t& signals, const topology::Topo
                           Duration::Millis(flags.max_lag_ms), AzId(flags.az)});
   const auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
+  const auto tables = StartDynamodb(flags, {.followed = &volumes}, metrics_server);
+  if (!tables.ok()) return Fail(tables.status());
   metrics_server.OnScrape([&volumes] { return volumes.Metrics(); });
   spdlog::info("{} is a read replica, metrics on port {}", flags.id, metrics_server.port());
   while (!IsAskedToStop(signals)) (*sql)->Tidy();
@@ -295,9 +307,7 @@ int Run(const Flags& flags, const sigset_t& signals) {
   auto repair = StartRepair(flags, *nodes, **metrics_server);
   auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
-  auto tables = flags.dynamodb.empty()
-                    ? nullptr
-                    : dynamodb::Server::Start(flags.dynamodb, volumes, **metrics_server);
+  auto tables = StartDynamodb(flags, {.opened = &volumes}, **metrics_server);
   if (!tables.ok()) return Fail(tables.status());
   const absl::Status started = flags.standby ? absl::OkStatus() : volumes.StartAll(flags.volumes);
   if (!started.ok()) return Fail(started);
@@ -323,11 +333,30 @@ CLI::AsNumberWithUnit AsMillis() {
   return CLI::AsNumberWithUnit(millis, CLI::AsNumberWithUnit::UNIT_REQUIRED);
 }
 
+void AddDynamodbFlags(CLI::App& app, dynamodb::ServerOptions& options) {
+  CLI::Option* address =
+      app.add_option("--dynamodb", options.address,
+                     "IP:PORT for DynamoDB's API, or :PORT on the IP of --listen (default: none)");
+  app.add_option("--dynamodb-keys", options.keys_file,
+                 "File with lines of ID SECRET read|write VOLUME-PATTERN (default: any key)")
+      ->type_name("FILE")
+      ->needs(address);
+  app.add_option("--dynamodb-tls", options.tls_dir,
+                 "Directory with ca.crt, tls.crt and tls.key for DynamoDB")
+      ->type_name("DIR")
+      ->needs(address);
+  app.add_option("--dynamodb-writer", options.writers,
+                 "Where to forward to (default: the hosts of --computes, at the same port)")
+      ->type_name("HOST:PORT")
+      ->delimiter(',')
+      ->needs(address);
+}
+
 void AddReplicaFlags(CLI::App& app, Flags& flags) {
   CLI::Option* replica =
       app.add_flag("--replica", flags.replica, "Serve read-only SQL, and never write or take over")
           ->needs("--sql")
-          ->excludes("--listen", "--computes", "--repair-after", "--dynamodb");
+          ->excludes("--listen", "--computes", "--repair-after");
   app.add_option("--az", flags.az, "Read the log from this zone's nodes while they respond")
       ->needs(replica);
   app.add_option("--writer-sql", flags.writer_sql, "The writer's SQL address, for error messages")
@@ -355,8 +384,7 @@ int main(int argc, char** argv) {
   app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--sql", flags.sql, "HOST:PORT for the PostgreSQL wire protocol (default: none)");
-  app.add_option("--dynamodb", flags.dynamodb,
-                 "Loopback HOST:PORT for DynamoDB's API (default: none)");
+  hexad::compute::AddDynamodbFlags(app, flags.dynamodb);
   app.add_option("--password-file", flags.password_file,
                  "File of SQL logins, one user:password per line (default: no authentication)");
   app.add_option("--volume", flags.volumes, "Volumes to open at startup, comma-separated")

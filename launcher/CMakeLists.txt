@@ -3,7 +3,7 @@ hexad_library(hexad_launcher
               DIRECTORIES . dynamodb machine replicas repair recovery hosts jobs runner servers servers/endpoint
                           servers/clones servers/hosts servers/pool servers/replicas servers/shards
               LINK hexad_control hexad_recovery hexad_process hexad_process_tls hexad_faults hexad_endpoint hexad_files
-                   hexad_replication_io hexad_servers hexad_dynamodb_core)
+                   hexad_replication_io hexad_servers hexad_dynamodb_wire)
 hexad_embed(hexad_launcher machine launcher/machine/restart_loop.h hexad::launcher)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_launcher PRIVATE -fclang-abi-compat=17)

@@ -61,6 +61,12 @@ struct HostedServer {
   int mount_port = 0;  // of its mount's gRPC service
 };
 
+// DynamoDB on hosts. Each compute listens if there is a volume.
+struct HostedTables {
+  int port = 8000;
+  std::vector<std::string> volumes = {};  // that `hexad up` creates
+};
+
 // What `hexad init` decided. A local cluster has no hosts.
 struct Deployment {
   std::vector<HostRecord> hosts;
@@ -73,6 +79,7 @@ struct Deployment {
       {};  // a random id for each of the latest serials, the newest last
   control::PortRange clone_ports = {};
   std::vector<control::EnginePrograms> programs = {};
+  HostedTables dynamodb = {};
 
   control::ClonePolicy Clones() const;
   std::optional<control::Pod> FirstPod() const;  // if the Helm chart runs it
@@ -113,7 +120,7 @@ struct ClusterRecord {
   std::string reader_sql = {};               // leads to them; empty without any
 
   bool three_copies = false;  // new volumes get a quorum of 2 of 3, unless they name one
-  // Of the endpoint, which clients use, and of each compute. Empty until the first `hexad dynamodb`.
+  // Of the endpoint, which clients use, and of each compute and replica, from the first `hexad dynamodb`.
   std::vector<ListenerRecord> dynamodb = {};
 
   // systemd runs the processes on other machines, and this is the administrator's directory.

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "launcher/dynamodb/tables_status.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
@@ -82,6 +83,7 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
     AddReplicaStatus(local.dir(), volume);
     AddSqlReplicaStatus(local.dir(), options.patience, volume);
   }
+  AddTablesStatus(local.dir(), options.patience, picture);
   AddPids(std::move(pids), picture);
   AddRunner(local.dir(), picture.jobs);
   return picture;

@@ -81,6 +81,11 @@ void HostedServerFields(JsonValue json, HostedServer& server) {
   json.Field("mount_port", server.mount_port);
 }
 
+void HostedTablesFields(JsonValue json, HostedTables& tables) {
+  json.Field("port", tables.port);
+  json.Field("volumes", tables.volumes);
+}
+
 void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.Field("id", deployment.id, HexIdentity);
   json.Field("serial", deployment.serial);
@@ -93,6 +98,8 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.OmittedIf(deployment.clone_ports == control::PortRange(), "clone_ports",
                  deployment.clone_ports, control::PortRangeFields);
   json.OmittedIfEmpty("programs", deployment.programs, ListOf(control::EngineProgramsFields));
+  json.OmittedIf(deployment.dynamodb.volumes.empty(), "dynamodb", deployment.dynamodb,
+                 HostedTablesFields);
 }
 
 void ClusterRecordFields(JsonValue json, ClusterRecord& record) {

@@ -23,6 +23,14 @@
 namespace hexad::launcher {
 namespace {
 
+void AddDynamodbFlags(const ClusterRecord& record, const std::string& process,
+                      std::vector<std::string>& command) {
+  const std::string address = DynamodbAddressOf(record, process);
+  if (address.empty()) return;
+  command.insert(command.end(), {"--dynamodb", address, "--dynamodb-writer",
+                                 DynamodbAddressOf(record, kEndpoint)});
+}
+
 std::vector<std::string> WithCacheFlags(const LocalCluster& launcher,
                                         std::vector<std::string> command) {
   launcher.record().cache.OrInDirectory(launcher.dir().folder()).AppendFlagsTo(command);
@@ -52,9 +60,7 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
     command.insert(command.end(),
                    {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
   }
-  if (const auto address = DynamodbAddressOf(launcher.record(), compute.id); !address.empty()) {
-    command.insert(command.end(), {"--dynamodb", address});
-  }
+  AddDynamodbFlags(launcher.record(), compute.id, command);
   if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
   return command;
 }
@@ -63,24 +69,26 @@ std::vector<std::string> ReplicaCommandLine(const LocalCluster& launcher,
                                             const ComputeRecord& replica) {
   std::vector<std::string> writers;
   for (const ComputeRecord& compute : launcher.record().Computes()) writers.push_back(compute.sql);
-  return {launcher.options().bin_dir + "/hexad-compute",
-          "--replica",
-          "--id",
-          replica.id,
-          "--az",
-          replica.az,
-          "--topology",
-          TopologyFileOf(launcher.dir(), replica.id),
-          "--metrics",
-          replica.metrics,
-          "--sql",
-          replica.sql,
-          "--volume",
-          launcher.record().volume,
-          "--writer-sql",
-          absl::StrJoin(writers, " or "),
-          "--backtrack-file",
-          launcher.dir().backtrack_file()};
+  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
+                                      "--replica",
+                                      "--id",
+                                      replica.id,
+                                      "--az",
+                                      replica.az,
+                                      "--topology",
+                                      TopologyFileOf(launcher.dir(), replica.id),
+                                      "--metrics",
+                                      replica.metrics,
+                                      "--sql",
+                                      replica.sql,
+                                      "--volume",
+                                      launcher.record().volume,
+                                      "--writer-sql",
+                                      absl::StrJoin(writers, " or "),
+                                      "--backtrack-file",
+                                      launcher.dir().backtrack_file()};
+  AddDynamodbFlags(launcher.record(), replica.id, command);
+  return command;
 }
 
 // The file system that holds the path, or will hold it once it is created.

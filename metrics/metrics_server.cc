@@ -87,6 +87,11 @@ void MetricsServer::ComputedGauge(const std::string& name, const std::string& he
   refresher_->Add(Gauge(name, help), std::move(value));
 }
 
+prometheus::Family<prometheus::Counter>& MetricsServer::CounterFamily(const std::string& name,
+                                                                      const std::string& help) {
+  return prometheus::BuildCounter().Name(name).Help(help).Register(*registry_);
+}
+
 prometheus::Family<prometheus::Gauge>& MetricsServer::GaugeFamily(const std::string& name,
                                                                   const std::string& help) {
   return prometheus::BuildGauge().Name(name).Help(help).Register(*registry_);

@@ -39,7 +39,9 @@ class MetricsServer {
   // `value` runs at each scrape, on any thread, for as long as the server lives.
   void ComputedGauge(const std::string& name, const std::string& help,
                      std::function<double()> value);
-  // For gauges that come and go, one for each set of labels.
+  // For metrics that come and go, one for each set of labels.
+  prometheus::Family<prometheus::Counter>& CounterFamily(const std::string& name,
+                                                         const std::string& help);
   prometheus::Family<prometheus::Gauge>& GaugeFamily(const std::string& name,
                                                      const std::string& help);
   // `bounds`: the upper end of each bucket, rising. See TimeBounds() and SizeBounds().

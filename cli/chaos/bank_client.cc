@@ -14,6 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/chaos/dynamodb_bank.h"
 #include "process/status_macros.h"
 #include "servers/replicas/postgres_session.h"
 #include "servers/replicas/redis_session.h"
@@ -246,6 +247,7 @@ std::unique_ptr<BankClient> MakeBankClient(const Database& database, ConnectTo r
                                            std::chrono::seconds timeout) {
   const bool is_primary = role == ConnectTo::kPrimary;
   const std::vector<int> ports = is_primary ? database.ports : std::vector{database.replica_port};
+  if (database.kind == WorkloadKind::kDynamodb) return MakeDynamodbBankClient(ports[0], timeout);
   if (database.kind == WorkloadKind::kRedis)
     return std::make_unique<RedisBankClient>(ports[0], timeout);
   if (database.kind == WorkloadKind::kShards)

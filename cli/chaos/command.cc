@@ -73,11 +73,11 @@ absl::Status CheckFlags(const ChaosFlags& flags, WorkloadKind workload) {
   if (!flags.program_dir.empty() && !HasServer(workload))
     return refuse("--bin", "with a database server");
   if (!flags.command.empty() && workload == WorkloadKind::kPages) {
-    return refuse("--run", "postgres, mariadb, mysql, redis, shards or sql");
+    return refuse("--run", "postgres, mariadb, mysql, redis, shards, dynamodb or sql");
   }
   if (flags.read_replica && (workload == WorkloadKind::kPages ||
                              workload == WorkloadKind::kShards || IsMysqlFamily(workload))) {
-    return refuse("--read-replica", "postgres, redis or sql");
+    return refuse("--read-replica", "postgres, redis, dynamodb or sql");
   }
   return absl::OkStatus();
 }
@@ -240,12 +240,12 @@ void AddChaos(CLI::App& app, Session& session, const RunVerbIn& run_verb) {
   verb->add_option("SERVER_OPTIONS", flags->server_options,
                    "Options of the database server, after --");
   verb->add_option("--workload", flags->workload,
-                   "pages (default), sql, postgres, mariadb, mysql, redis or shards")
+                   "pages (default), sql, dynamodb, postgres, mariadb, mysql, redis or shards")
       ->type_name("NAME")
       ->check([](const std::string& name) {
         return chaos::WorkloadNamed(name)
                    ? ""
-                   : "it must be pages, sql, postgres, mariadb, mysql, redis or shards";
+                   : "it must be pages, sql, dynamodb, postgres, mariadb, mysql, redis or shards";
       });
   CLI::Option* seconds = AddSecondsOption(*verb, "--seconds", flags->seconds, {1, 7 * 86'400},
                                           "How long to start new faults");

@@ -19,6 +19,15 @@ constexpr control::Millis kTimeToFinish{20'000};  // after the last fault
 std::vector<std::string> ClientEnvironment(const Database& database) {
   const int port = database.ports.front();
   const std::string url = database.Url(port);
+  if (database.kind == WorkloadKind::kDynamodb) {
+    return {"DATABASE_URL=" + url,
+            "AWS_ENDPOINT_URL_DYNAMODB=" + url,
+            "AWS_ENDPOINT_URL_DYNAMODB_STREAMS=" + url,
+            "AWS_ACCESS_KEY_ID=hexad",
+            "AWS_SECRET_ACCESS_KEY=hexad",
+            "AWS_REGION=us-east-1",
+            "AWS_DEFAULT_REGION=us-east-1"};
+  }
   if (IsRedis(database.kind)) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};
   if (IsMysqlFamily(database.kind)) {
     return {"DATABASE_URL=" + url, "MYSQL_HOST=127.0.0.1", absl::StrCat("MYSQL_TCP_PORT=", port)};

@@ -9,6 +9,8 @@
 #include "cli/chaos/workload.h"
 #include "cli/interrupt.h"
 #include "cli/verify/verification.h"
+#include "launcher/dynamodb/addresses.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/servers.h"
@@ -27,12 +29,13 @@ int PortOf(const std::string& address) {
 
 std::vector<std::string> Database::volumes() const {
   if (kind == WorkloadKind::kShards) return {"shards-1", "shards-2", "shards-3"};
-  if (HasServer(kind)) return {NameOf(kind)};
+  if (HasServer(kind) || kind == WorkloadKind::kDynamodb) return {NameOf(kind)};
   return {kind == WorkloadKind::kSql ? "main" : "bench"};
 }
 
 std::string Database::Url(int port) const {
   const std::string address = absl::StrCat("127.0.0.1:", port);
+  if (kind == WorkloadKind::kDynamodb) return "http://" + address;
   if (IsRedis(kind)) return "redis://" + address;
   if (IsMysqlFamily(kind)) return "mysql://root@" + address + "/chaos";
   return absl::StrCat("postgresql://postgres@", address, "/", volume());
@@ -41,6 +44,12 @@ std::string Database::Url(int port) const {
 absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOptions& options) {
   const WorkloadKind kind = options.workload;
   Database database{.kind = kind, .program_dir = options.program_dir};
+  if (kind == WorkloadKind::kDynamodb) {
+    RETURN_IF_ERROR(launcher::ServeTables(launcher, database.volume()).status());
+    database.ports = {PortOf(launcher::DynamodbAddressOf(launcher.record(), launcher::kEndpoint))};
+    database.replica_port = PortOf(launcher::DynamodbAddressOf(launcher.record(), "replica-1"));
+    return database;
+  }
   if (!HasServer(kind)) {
     for (const launcher::ComputeRecord& compute : launcher.record().Computes()) {
       database.ports.push_back(PortOf(compute.sql));

@@ -77,7 +77,7 @@ bool FailsOver(const FaultEntry& fault, WorkloadKind workload) {
 Injector::Writer Injector::FindWriter() const {
   const launcher::ClusterDir& dir = launcher_.dir();
   Writer writer{.name = launcher::kBench, .endpoint = ""};
-  if (workload_ == WorkloadKind::kSql) writer.name = launcher_.client().Writer().id;
+  if (RunsInCompute(workload_)) writer.name = launcher_.client().Writer().id;
   if (HasServer(workload_)) writer.name = Database{workload_}.volume();
   writer.endpoint = launcher::EndpointOf(dir, writer.name);
   if (dir.StateOf(writer.name) != launcher::ProcessState::kDown) {
@@ -176,7 +176,7 @@ absl::Status Injector::Inject(const Fault& fault, const Writer& writer, FaultEnt
   // Nothing restarts a compute, so its kill needs the subcommand and its end.
   const bool is_signal = (fault.action == "kill" || fault.action == "pause") &&
                          (target == kServer || target == kSupervisor ||
-                          (target == kWriter && workload_ != WorkloadKind::kSql));
+                          (target == kWriter && !RunsInCompute(workload_)));
   if (!is_signal) return RunAsSubcommand(fault, writer, entry);
   entry.processes = {target};
   absl::Status sent = SendSignal(fault, writer);

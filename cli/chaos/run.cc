@@ -72,8 +72,8 @@ absl::Status ChaosRun::StartCluster() {
   request.faults = true;
   // A user's command gets one address, which for the SQL endpoint must not move.
   const bool is_sql = options_.workload == WorkloadKind::kSql;
-  if (HasServer(options_.workload) || (is_sql && counts_commits())) request.standbys = 1;
-  if (is_sql && options_.read_replica) request.replicas = 1;
+  if (is_sql ? counts_commits() : options_.workload != WorkloadKind::kPages) request.standbys = 1;
+  if (RunsInCompute(options_.workload) && options_.read_replica) request.replicas = 1;
   launcher::LauncherOptions quiet = session_.LauncherOptions();
   quiet.say = [](const std::string&) {};
   ASSIGN_OR_RETURN(launcher::Launcher started,

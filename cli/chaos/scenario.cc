@@ -19,8 +19,8 @@ using process::QuoteInput;
 using Words = std::vector<std::string>;
 
 constexpr size_t kMaxFaultsPerEpisode = 8;
-constexpr std::array<const char*, 7> kWorkloadNames = {"pages", "sql",   "postgres", "mariadb",
-                                                       "redis", "mysql", "shards"};
+constexpr std::array<const char*, 8> kWorkloadNames = {"pages",   "dynamodb", "sql",   "postgres",
+                                                       "mariadb", "redis",    "mysql", "shards"};
 
 enum class Targets : uint8_t { kDisks, kLinks, kProcesses };
 

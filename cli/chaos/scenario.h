@@ -32,7 +32,16 @@ inline constexpr char kSupervisor[] = "supervisor";  // the one that runs it
 inline constexpr char kPowerCut[] = "power-cut";  // the nodes lose all that they have not synced
 inline constexpr char kSwapDisk[] = "swap-disk";  // they run on empty disks, and get the old back
 
-enum class WorkloadKind : uint8_t { kPages, kSql, kPostgres, kMariadb, kRedis, kMysql, kShards };
+enum class WorkloadKind : uint8_t {
+  kPages,
+  kDynamodb,
+  kSql,
+  kPostgres,
+  kMariadb,
+  kRedis,
+  kMysql,
+  kShards
+};
 std::string NameOf(WorkloadKind kind);
 std::optional<WorkloadKind> WorkloadNamed(std::string_view name);
 inline bool IsMysqlFamily(WorkloadKind kind) {
@@ -40,6 +49,9 @@ inline bool IsMysqlFamily(WorkloadKind kind) {
 }
 inline bool IsRedis(WorkloadKind kind) {
   return kind == WorkloadKind::kRedis || kind == WorkloadKind::kShards;
+}
+inline bool RunsInCompute(WorkloadKind kind) {
+  return kind == WorkloadKind::kDynamodb || kind == WorkloadKind::kSql;
 }
 inline bool HasServer(WorkloadKind kind) { return kind > WorkloadKind::kSql; }
 

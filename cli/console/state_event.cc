@@ -196,13 +196,15 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
              const std::string& volume, const Course& course) {
   const auto found = std::ranges::find(cluster.volumes, volume, &VolumePicture::name);
   const VolumePicture* seen = found == cluster.volumes.end() ? nullptr : &*found;
-  return {{"volume", VolumeJson(seen, volume, course)},
-          {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
-          {"fourth", course.fourth},
-          {"repair", RepairJson(cluster)},
-          {"services", seen == nullptr ? Json::array() : ServiceRows(*seen, cluster.jobs)},
-          {"repaired", RepairedJson(cluster, seen)},
-          {"can_lose", CanLoseJson(cluster, seen)}};
+  return {
+      {"volume", VolumeJson(seen, volume, course)},
+      {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
+      {"fourth", course.fourth},
+      {"repair", RepairJson(cluster)},
+      {"services", seen == nullptr ? Json::array()
+                                   : ServiceRows(*seen, cluster.jobs, cluster.dynamodb_problems)},
+      {"repaired", RepairedJson(cluster, seen)},
+      {"can_lose", CanLoseJson(cluster, seen)}};
 }
 
 }  // namespace hexad::console

@@ -12,6 +12,7 @@
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "control/base/explain.h"
+#include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/admin_directory.h"
 
 namespace hexad::cli {
@@ -64,6 +65,10 @@ nlohmann::ordered_json InitJson(const Session& session, const launcher::HostsPla
     json["servers"].push_back(
         {{"volume", server.volume}, {"engine", server.engine}, {"port", server.port}});
   }
+  for (const std::string& volume : record.deployment.dynamodb.volumes) {
+    json["servers"].push_back(
+        {{"volume", volume}, {"engine", "dynamodb"}, {"port", record.deployment.dynamodb.port}});
+  }
   if (!plan.replaced.empty())
     json["replaced"] = {{"host", plan.replaced}, {"by", plan.replacement}};
   return json;
@@ -91,6 +96,11 @@ void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
   for (const launcher::HostedServer& server : record.deployment.servers) {
     session.Say(
         absl::StrCat("  ", server.engine, " on volume ", server.volume, ", port ", server.port));
+  }
+  if (const auto& tables = record.deployment.dynamodb; !tables.volumes.empty()) {
+    session.Say(absl::StrCat("  dynamodb on volume ", absl::StrJoin(tables.volumes, ", "),
+                             ", port ", tables.port, ", keys in ", session.dir, "/",
+                             launcher::kDynamodbKeysFile));
   }
   if (const auto& names = record.deployment.server_names; !names.empty()) {
     session.Say("  clients may also use " + absl::StrJoin(names, ", "));
@@ -176,8 +186,9 @@ void AddInit(CLI::App& app, Session& session) {
           "--server-names", request.server_names,
           "More names or addresses for the servers' certificate, or none (default: as before)")
       ->type_name("LIST");
-  verb->add_option("--serve", request.serve,
-                   "Add a server that any host can run: postgres, mariadb, mysql or redis")
+  verb->add_option(
+          "--serve", request.serve,
+          "Add a server that any host can run: postgres, mariadb, mysql, redis or dynamodb")
       ->type_name("ENGINE[:VOLUME[:PORT]]")
       ->allow_extra_args(false);
   verb->add_option("--bin", request.programs,

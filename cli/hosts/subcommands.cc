@@ -85,6 +85,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"mariadb"},
     {"mysql"},
     {"redis"},
+    {"dynamodb"},
     {"serve", OnHosts::kOffline},  // its form for hosts ignores the directory
     {"runner", OnHosts::kOffline},
     {"sqlite"},
@@ -108,8 +109,6 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"wipe", OnHosts::kWipe},
     {"sql", OnHosts::kReplaced, "postgres",
      "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
-    {"dynamodb", OnHosts::kReplaced, "up --dir lab",
-     "its API checks no credentials, so it listens only on loopback"},
     {"cut", OnHosts::kReplaced, kTestCluster},
     {"slow", OnHosts::kReplaced, kTestCluster},
     {"heal", OnHosts::kReplaced, kTestCluster},
@@ -194,7 +193,8 @@ std::string WipeCommand(const launcher::ClusterRecord& record, const std::string
 // For a subcommand that would need systemd, or a change of the bundles.
 std::string KubernetesCommand(const launcher::ClusterRecord& record, const control::Pod& first,
                               std::string_view path, const std::string& target) {
-  if (path == "init") return first.HelmUpgrade("-f VALUES") + ", with its servers or clones";
+  if (path == "init")
+    return first.HelmUpgrade("-f VALUES") + ", with its servers, dynamodb or clones";
   if (path == "down") return first.HelmUpgrade("--set recovery=true") + " stops all but the nodes";
   if (path == "cert") return first.Kubectl("get secret " + first.release() + "-writer-tls -o yaml");
   if (path.starts_with("node "))

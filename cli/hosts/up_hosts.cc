@@ -9,6 +9,7 @@
 #include "cli/past.h"
 #include "cli/status_view.h"
 #include "control/base/explain.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
 #include "launcher/servers/hosts/commands.h"
@@ -38,6 +39,15 @@ absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
 absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
   if (absl::Status formed = launcher::FormHosts(launcher); !formed.ok()) return formed;
   if (absl::Status ready = launcher::AwaitHostComputes(launcher); !ready.ok()) return ready;
+  for (const std::string& volume : std::vector(launcher.record().deployment.dynamodb.volumes)) {
+    const auto url = launcher::ServeTables(launcher, volume);
+    if (!url.ok()) {
+      launcher.Add(url.status());
+      continue;
+    }
+    launcher.options().say(absl::StrCat(
+        "DynamoDB serves ", *url, "; for its key:  ", control::Command({"dynamodb", volume})));
+  }
   return launcher::BringUpServers(launcher);
 }
 

@@ -195,6 +195,14 @@ struct ServerStatus {
   std::string links = {};  // in a cluster with faults: whose links its mount uses
 };
 
+// Of a volume that holds DynamoDB tables.
+struct TablesPicture {
+  std::string url;
+  std::string description;  // JSON, from the writer
+  std::string summary = {};
+  std::vector<Story> problems = {};
+};
+
 struct VolumePicture {
   std::string name = {};
   uint64_t timeline = 0;
@@ -241,6 +249,7 @@ struct VolumePicture {
   std::vector<ReplicaStatus> replicas = {};
   std::string reader_address = {};  // that leads to the replicas; empty: none
   compute::VolumePolicy policy = {};
+  std::optional<TablesPicture> tables = {};
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.
@@ -316,6 +325,7 @@ struct ClusterPicture {
   std::vector<proto::Caller> callers = {};
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
   JobsPicture jobs = {};
+  std::vector<Story> dynamodb_problems = {};  // including those of its volumes
 
   std::vector<std::string> UpNodes() const;
 };

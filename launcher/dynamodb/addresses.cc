@@ -1,15 +1,49 @@
 #include "launcher/dynamodb/addresses.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "compute/dynamodb/wire/access_keys.h"
 #include "control/base/explain.h"
+#include "control/base/paste.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
+
+bool ServesDynamodb(const ClusterRecord& record) {
+  return !record.dynamodb.empty() || !record.deployment.dynamodb.volumes.empty();
+}
+
+absl::StatusOr<std::pair<std::string, std::string>> AdminAccessKey(const ClusterDir& dir) {
+  const auto keys = dynamodb::ReadAccessKeys(absl::StrCat(dir.folder(), "/", kDynamodbKeysFile));
+  for (const auto& [id, key] : keys.value_or(dynamodb::AccessKeys())) {
+    if (key.On("*") == dynamodb::Permission::kWrite) return std::pair(id, key.secret);
+  }
+  return control::WrongUsage(
+      {absl::StrCat("cannot use ", dir.shown(), "/", kDynamodbKeysFile),
+       keys.ok() ? "this command needs a key with: write *" : std::string(keys.status().message()),
+       "correct it"});
+}
+
+absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir) {
+  const ClusterRecord& record = dir.record();
+  if (!record.dynamodb.empty()) return dynamodb::ApiAccess{{DynamodbAddressOf(record, kEndpoint)}};
+  if (!ServesDynamodb(record)) {
+    return control::Refused({"the cluster in " + dir.shown() + " does not serve DynamoDB", "",
+                             record.on_hosts() ? control::Command({"init", "--serve", "dynamodb"})
+                                               : control::Command({"dynamodb"})});
+  }
+  dynamodb::ApiAccess access{{}, dir.folder() + "/ca.crt"};
+  for (const HostRecord& host : record.deployment.hosts)
+    access.addresses.push_back(host.Address(record.deployment.dynamodb.port));
+  ASSIGN_OR_RETURN(std::tie(access.key_id, access.secret), AdminAccessKey(dir));
+  return access;
+}
 
 std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& process) {
   const auto found = std::ranges::find(record.dynamodb, process, &ListenerRecord::process);
@@ -20,6 +54,7 @@ std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& pr
 absl::Status AssignDynamodbAddresses(ClusterRecord& record) {
   std::vector<std::string> lacking = {kEndpoint};
   for (const ComputeRecord& compute : record.Computes()) lacking.push_back(compute.id);
+  for (const ComputeRecord& replica : record.replicas) lacking.push_back(replica.id);
   std::erase_if(record.dynamodb,
                 [&](const ListenerRecord& one) { return std::erase(lacking, one.process) == 0; });
   const std::string in_use = EncodeRecord(record);
@@ -29,7 +64,7 @@ absl::Status AssignDynamodbAddresses(ClusterRecord& record) {
     if (absl::StrContains(in_use, absl::StrCat(":", port, "\"")) || !PortIsFree(port)) continue;
     record.dynamodb.push_back({*next++, absl::StrCat("127.0.0.1:", port)});
   }
-  if (next == lacking.end()) return absl::OkStatus();
+  if (next == lacking.end() || record.FindReplica(*next) != nullptr) return absl::OkStatus();
   return control::Refused({"the cluster has no free port for DynamoDB",
                            "its nodes and replicas use them all",
                            "remove a replica, or use a cluster with fewer nodes"});

@@ -9,7 +9,7 @@
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/dynamodb/addresses.h"
-#include "launcher/machine/http_get.h"
+#include "launcher/dynamodb/tables_status.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
@@ -54,10 +54,11 @@ absl::Status FormatTables(Launcher& launcher, const std::string& volume) {
 // A compute listens only if it had its address when it started.
 absl::Status RestartComputes(Launcher& launcher) {
   ProcessNames outdated;
-  for (const ComputeRecord& compute : launcher.record().Computes()) {
-    const auto address = ParseAddress(DynamodbAddressOf(launcher.record(), compute.id));
-    if (launcher.StateOf(compute.id) == ProcessState::kUp && address && PortIsFree(address->port))
-      outdated.push_back(compute.id);
+  for (const auto& [process, text] : launcher.record().dynamodb) {
+    if (process == kEndpoint) continue;
+    const auto address = ParseAddress(text);
+    if (launcher.StateOf(process) == ProcessState::kUp && address && PortIsFree(address->port))
+      outdated.push_back(process);
   }
   if (outdated.empty()) return absl::OkStatus();
   launcher.options().say("restarting the compute once, to add DynamoDB; its SQL sessions end");
@@ -79,7 +80,8 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kTablesLevel, "DynamoDB"));
   RETURN_IF_ERROR(CheckIsNoGroup(launcher, volume));
   ClusterRecord record = launcher.record();
-  RETURN_IF_ERROR(AssignDynamodbAddresses(record));
+  RETURN_IF_ERROR(record.on_hosts() ? DynamodbAccessOf(launcher.dir()).status()
+                                    : AssignDynamodbAddresses(record));
   ASSIGN_OR_RETURN(const auto cluster, ConnectToNodes(launcher.dir()));
   RETURN_IF_ERROR(
       EnsureVolume(launcher, *cluster, volume, {.page_size = dynamodb::kTablePageBytes}));
@@ -93,18 +95,13 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   if (std::ranges::count(VolumesToOpen(record), volume) == 0) record.clones.push_back(volume);
   RETURN_IF_ERROR(launcher.Save(record));
   RETURN_IF_ERROR(RestartComputes(launcher));
-  RETURN_IF_ERROR(StartEndpoint(launcher, kCompute));
-
-  const std::string address = DynamodbAddressOf(record, kEndpoint);
-  const std::string response =
-      HttpGet("/" + volume, ParseAddress(address).value_or(HostPort()).port, kTablesTimeout);
-  if (response.starts_with("HTTP/1.1 200")) return absl::StrCat("http://", address, "/", volume);
-  return control::Failed(
-      absl::StatusCode::kUnavailable,
-      {"DynamoDB does not work at " + address,
-       response.empty() ? "nothing responds" : response.substr(response.rfind('\n') + 1),
-       response.empty() ? control::Command({"logs", kEndpointAlias})
-                        : control::Command({"status"})});
+  if (!record.dynamodb.empty()) RETURN_IF_ERROR(StartEndpoint(launcher, kCompute));
+  ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
+  dynamodb::ApiClient client(access, volume, {.gives_up = launcher.options().interrupted});
+  const absl::Status checked = client.CheckHealth().status();
+  if (checked.ok()) return access.Url(client.address(), volume);
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         DynamodbProblem(record, std::string(checked.message())));
 }
 
 }  // namespace hexad::launcher

@@ -13,11 +13,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "control/base/explain.h"
 #include "control/certs/authority.h"
+#include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/bundle.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "topology/address.h"
 
@@ -45,14 +48,40 @@ absl::Status CreateAuthority(const ClusterDir& dir) {
              : done;
 }
 
-absl::Status CreatePassword(const ClusterDir& dir) {
+absl::StatusOr<std::string> RandomSecret() {
   std::string random(24, '\0');
   if (getrandom(random.data(), random.size(), 0) != std::ssize(random)) {
     return absl::ErrnoToStatus(errno, "cannot generate a password");
   }
-  return process::WriteFileAtomically(dir.folder() + "/password",
-                                      absl::BytesToHexString(random) + "\n", kSecretMode);
+  return absl::BytesToHexString(random);
 }
+
+absl::Status CreatePassword(const ClusterDir& dir) {
+  ASSIGN_OR_RETURN(const std::string password, RandomSecret());
+  return process::WriteFileAtomically(dir.folder() + "/password", password + "\n", kSecretMode);
+}
+
+// Creates the file if it is missing.
+absl::StatusOr<std::string> LoadDynamodbKeys(const ClusterDir& dir) {
+  const std::string file = absl::StrCat(dir.folder(), "/", kDynamodbKeysFile);
+  if (IsAbsent(dir, kDynamodbKeysFile)) {
+    ASSIGN_OR_RETURN(const std::string secret, RandomSecret());
+    RETURN_IF_ERROR(process::WriteFileAtomically(
+        file, absl::StrCat("# ID SECRET read|write VOLUME-PATTERN\nadmin ", secret, " write *\n"),
+        kSecretMode));
+  }
+  RETURN_IF_ERROR(AdminAccessKey(dir).status());
+  ASSIGN_OR_RETURN(std::string text, process::ReadFile(file));
+  if (text.size() <= kMaxBundleBytes / 4) return text;
+  return control::WrongUsage(
+      {file + " is too large", "a bundle has room for 256 KiB", "remove keys"});
+}
+
+// What each bundle gets besides its certificates.
+struct SharedSecrets {
+  std::string password;
+  std::string dynamodb_keys = {};  // empty without DynamoDB
+};
 
 // Moving both files of the CA away asks for a new one. If only one is missing, that is an accident,
 // unless no bundle was written yet.
@@ -142,6 +171,10 @@ TarFiles EnvironmentFiles(const ClusterRecord& record, const HostRecord& host) {
                      options("node", rate));
   }
   std::string compute = " --volume " + record.volume;
+  if (const HostedTables& tables = record.deployment.dynamodb; !tables.volumes.empty()) {
+    absl::StrAppend(&compute, ",", absl::StrJoin(tables.volumes, ","), " --dynamodb :", tables.port,
+                    " --dynamodb-keys /etc/hexad/dynamodb/keys --dynamodb-tls /etc/hexad/dynamodb");
+  }
   if (record.repair_after_ms != 0) {
     absl::StrAppend(&compute, " --repair-after ", record.repair_after_ms, "ms");
   }
@@ -162,7 +195,7 @@ std::vector<std::string> NamesOfServers(const Deployment& deployment) {
 }
 
 absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRecord& host,
-                                       const Authority& authority, const std::string& password) {
+                                       const Authority& authority, const SharedSecrets& secrets) {
   const Deployment& deployment = record.deployment;
   TarFiles files = EnvironmentFiles(record, host);
   files["topology.toml"] = topology::FormatTopology(record.Topology());
@@ -172,7 +205,13 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
   const auto server = authority.IssueForServers(NamesOfServers(deployment), std::time(nullptr));
   if (!server.ok()) return server.status();
   AddCertificate("server", *server, files);
-  files["server/password"] = password + "\n";
+  files["server/password"] = secrets.password + "\n";
+  if (!secrets.dynamodb_keys.empty()) {
+    ASSIGN_OR_RETURN(const auto own,
+                     authority.IssueForServers(NamesOfServers(deployment), std::time(nullptr)));
+    AddCertificate("dynamodb", own, files);
+    files["dynamodb/keys"] = secrets.dynamodb_keys;
+  }
   for (const Role role : {Role::kNode, Role::kCompute, Role::kWriter}) {
     if (deployment.insecure) break;
     const auto issued = authority.Issue(role, host.name, std::time(nullptr));
@@ -202,10 +241,10 @@ std::string Pgpass(const Deployment& deployment, const std::string& password) {
 }
 
 absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
-                          const std::string& password) {
+                          const SharedSecrets& secrets) {
   const ClusterRecord& record = dir.record();
   for (const HostRecord& host : record.deployment.hosts) {
-    const auto bundle = MakeBundle(record, host, authority, password);
+    const auto bundle = MakeBundle(record, host, authority, secrets);
     if (!bundle.ok()) return bundle.status();
     const std::string file = absl::StrCat(dir.folder(), "/", BundleFileOf(host.name));
     if (absl::Status done = process::WriteFileAtomically(file, *bundle, kSecretMode); !done.ok())
@@ -216,8 +255,8 @@ absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
     if (!admin.ok()) return admin.status();
     if (absl::Status done = WriteCertificate(dir.tls_dir(), *admin); !done.ok()) return done;
   }
-  return process::WriteFileAtomically(dir.folder() + "/pgpass", Pgpass(record.deployment, password),
-                                      kSecretMode);
+  return process::WriteFileAtomically(dir.folder() + "/pgpass",
+                                      Pgpass(record.deployment, secrets.password), kSecretMode);
 }
 
 void RaiseSerial(Deployment& deployment) {
@@ -234,6 +273,10 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   if (!authority.ok()) return authority.status();
   const auto password = LoadPassword(dir);
   if (!password.ok()) return password.status();
+  SharedSecrets secrets{*password};
+  if (!plan.record.deployment.dynamodb.volumes.empty()) {
+    ASSIGN_OR_RETURN(secrets.dynamodb_keys, LoadDynamodbKeys(dir));
+  }
   for (const char* part : {"/pids", "/logs"}) {  // absent if only cluster.json was restored
     std::error_code error;
     std::filesystem::create_directory(dir.folder() + part, error);
@@ -242,7 +285,7 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   RaiseSerial(plan.record.deployment);
   absl::Status done = dir.Save(plan.record);
   if (done.ok()) done = dir.EnsureTopologyFile();
-  if (done.ok()) done = WriteBundles(dir, *authority, *password);
+  if (done.ok()) done = WriteBundles(dir, *authority, secrets);
   for (const std::string& name : plan.old_names) done.Update(DeleteBundle(dir, name));
   if (!done.ok() || plan.replaced.empty()) return done;
   return DeleteBundle(dir, plan.replaced);

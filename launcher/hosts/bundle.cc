@@ -33,8 +33,8 @@ bool IsBundlePath(const std::string& path) {
   const std::string directory = path.substr(0, path.find('/'));
   const std::string name = path.substr(directory.size() + 1);
   if (directory == "env") return path != kServerEnvironment;
-  if (directory == "server" && name == "password") return true;
-  const std::set<std::string> directories = {"node", "compute", "writer", "server"};
+  if (path == "server/password" || path == "dynamodb/keys") return true;
+  const std::set<std::string> directories = {"node", "compute", "writer", "server", "dynamodb"};
   return directories.contains(directory) &&
          (name == "ca.crt" || name == "tls.crt" || name == "tls.key");
 }

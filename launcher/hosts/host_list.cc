@@ -160,10 +160,11 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
   HostedServer server{.volume = parts.size() > 1 ? parts[1] : parts[0], .engine = parts[0]};
   const bool valid_port = parts.size() < 3 || (absl::SimpleAtoi(parts[2], &server.port) &&
                                                server.port >= 1024 && server.port <= 65535);
-  if (FindEngine(server.engine) == nullptr || parts.size() > 3 || !valid_port) {
+  const bool is_known = server.engine == "dynamodb" || FindEngine(server.engine) != nullptr;
+  if (!is_known || parts.size() > 3 || !valid_port) {
     return control::WrongUsage(
         {absl::StrCat("--serve ", ShownInput(text), " is invalid"),
-         "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb, mysql or redis, and a "
+         "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb, mysql, redis or dynamodb, and a "
          "port from 1024 to 65535",
          "--serve postgres   or   --serve postgres:shop:7433"});
   }

@@ -36,7 +36,8 @@ struct Access {
 };
 
 Access AccessOf(const std::string& path) {
-  if (path.starts_with("node/") || path.starts_with("compute/")) return {02750, 0640, true};
+  if (path.starts_with("node/") || path.starts_with("compute/") || path.starts_with("dynamodb/"))
+    return {02750, 0640, true};
   if (path.starts_with("writer/") || path.starts_with("server/")) return {0700, 0600, false};
   return {0755, 0644, false};
 }

@@ -180,6 +180,7 @@ bool IsPortInUse(int port, const Deployment& deployment) {
     return p >= kFirst && p < kHostMountPort + int{kMaxHostedServers};
   };
   return is_own(port) || is_own(port - kHostMetricsOffset) || is_own(port - kMountMetricsOffset) ||
+         (!deployment.dynamodb.volumes.empty() && port == deployment.dynamodb.port) ||
          std::ranges::count(deployment.servers, port, &HostedServer::port) != 0;
 }
 
@@ -197,9 +198,10 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
              control::Command({known->engine, server.volume, "--port", "PORT"})});
   }
   if (std::ranges::count(AllProcesses(record), server.volume) != 0 ||
+      std::ranges::count(record.deployment.dynamodb.volumes, server.volume) != 0 ||
       std::ranges::count(VolumesToOpen(record), server.volume) != 0) {
     return control::WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
-                                "a process or a built-in SQL database has that name",
+                                "a process, or a volume of SQL or DynamoDB, has that name",
                                 "choose another one"});
   }
   if (servers.size() == kMaxHostedServers) {
@@ -221,18 +223,44 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
   return absl::OkStatus();
 }
 
+// All volumes share one port.
+absl::Status AddTables(const HostedServer& wanted, ClusterRecord& record) {
+  Deployment& deployment = record.deployment;
+  HostedTables tables = std::exchange(deployment.dynamodb, {});
+  if (wanted.port != 0) tables.port = wanted.port;
+  const control::PortRange& clones = deployment.clone_ports;
+  if (IsPortInUse(tables.port, deployment) ||
+      (tables.port >= clones.first && tables.port <= clones.last)) {
+    return control::WrongUsage(
+        {absl::StrCat("port ", tables.port, " is not available for DynamoDB"),
+         "Hexad, a server or the clones use it", "--serve dynamodb:VOLUME:PORT"});
+  }
+  if (wanted.volume == record.volume ||
+      std::ranges::count(deployment.servers, wanted.volume, &HostedServer::volume) != 0) {
+    return control::WrongUsage({"DynamoDB cannot use volume " + wanted.volume,
+                                "it holds other data", "choose another name"});
+  }
+  if (std::ranges::count(tables.volumes, wanted.volume) == 0)
+    tables.volumes.push_back(wanted.volume);
+  deployment.dynamodb = std::move(tables);
+  return absl::OkStatus();
+}
+
 absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
   for (const std::string& volume : request.no_serve) {
     if (absl::Status named = CheckVolumeName(volume); !named.ok()) return named;
     const auto is_named = [&](const HostedServer& server) { return server.volume == volume; };
-    if (std::erase_if(record.deployment.servers, is_named) == 0) {
+    if (std::erase_if(record.deployment.servers, is_named) +
+            std::erase(record.deployment.dynamodb.volumes, volume) ==
+        0) {
       return control::WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
     }
   }
   for (const std::string& text : request.serve) {
     const auto server = ParseHostedServer(text);
     if (!server.ok()) return server.status();
-    if (absl::Status added = AddServer(*server, record); !added.ok()) return added;
+    RETURN_IF_ERROR(server->engine == "dynamodb" ? AddTables(*server, record)
+                                                 : AddServer(*server, record));
   }
   return absl::OkStatus();
 }
@@ -265,7 +293,7 @@ absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
     return control::WrongUsage({what, "it must be FIRST-LAST, within 1024 to 65535", example});
   }
   for (int port = ports.first; port <= ports.last; ++port) {
-    if (IsPortInUse(port, Deployment()))
+    if (IsPortInUse(port, {.hosts = {}, .servers = {}, .dynamodb = deployment.dynamodb}))
       return control::WrongUsage({what, absl::StrCat("Hexad itself uses port ", port), example});
   }
   return absl::OkStatus();

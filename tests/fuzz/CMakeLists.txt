@@ -27,7 +27,7 @@ set(under_test_sql_frames_fuzz hexad_compute_sql)
 # What reads bytes from outside tells the fuzzer which branches an input takes.
 foreach(library hexad_quorum hexad_process hexad_proto hexad_files_core hexad_files hexad_compute_vfs hexad_compute_sql
                 hexad_replication_core hexad_replication_io hexad_storage_node_core hexad_storage_node_store
-                hexad_dynamodb_core hexad_dynamodb_http)
+                hexad_dynamodb_core hexad_dynamodb_wire hexad_dynamodb_http)
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 

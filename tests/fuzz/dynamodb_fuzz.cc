@@ -1,4 +1,4 @@
-// Any bytes as an HTTP stream, an expression, a request or a part of a stored page. The first byte
+// Any bytes as an HTTP stream or keys, an expression, a request or a part of a stored page. The first byte
 // chooses, and the second is the size of a read, the kind of expression, the operation or the page.
 #include <array>
 #include <cstdint>
@@ -6,6 +6,8 @@
 #include "compute/dynamodb/http/message.h"
 #include "compute/dynamodb/tables/jobs.h"
 #include "compute/dynamodb/values/json_writer.h"
+#include "compute/dynamodb/wire/access_keys.h"
+#include "compute/dynamodb/wire/signature.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "tests/unit/memory_tables.h"
@@ -38,11 +40,28 @@ MemoryTables FilledTables() {
   return tables;
 }
 
+void FuzzSignature(const HttpRequest& request) {
+  const auto signature = Signature::Of(request);
+  const absl::Status verified = signature.ok()
+                                    ? signature->Verify(request, "unknown", absl::UnixEpoch())
+                                    : signature.status();
+  INVARIANT(!ErrorType(verified).empty());
+}
+
+void FuzzKeys(std::string_view text) {
+  const auto file = process::ParseLineFile(text, "keys");
+  const auto keys = file.ok() ? ParseAccessKeys(*file) : file.status();
+  for (const auto& [id, key] : keys.value_or(AccessKeys()))
+    INVARIANT(key.On(key.patterns.front().first) != Permission::kNone);
+}
+
 void FuzzHttp(size_t read_bytes, std::string_view bytes) {
   HttpParser parser;
   for (size_t at = 0; at < bytes.size(); at += read_bytes) {
     parser.Append(bytes.substr(at, read_bytes));
-    if (!parser.Next().ok()) return;
+    const auto parsed = parser.Next();
+    if (!parsed.ok()) return;
+    if (const auto& request = *parsed) FuzzSignature(*request);
     parser.TakeExpectation();
     INVARIANT(parser.buffered_bytes() <= bytes.size());
   }
@@ -101,6 +120,7 @@ void FuzzPage(MemoryTables tables, size_t number, std::string_view edits) {
 void Fuzz(size_t target, size_t choice, std::string_view bytes) {
   static const MemoryTables kFilled = FilledTables();
   if (target == 0) FuzzHttp(choice + 1, bytes);
+  if (target == 0) FuzzKeys(bytes);
   if (target == 1) FuzzExpression(kFilled, choice % 4, bytes);
   if (target == 2)
     FuzzRequest(kFilled, AllOperations()[choice % AllOperations().size()].name, bytes);

@@ -23,6 +23,7 @@ class Unit:
                         *(f"{root}{word}" if word.startswith("/") else word for word in words)]
         self.log = root / f"{name}.log"
         self.starts = 0
+        self.pid = 0
         self.stopping = threading.Event()
         os.makedirs(root / "var/lib/hexad", exist_ok=True)
         self.thread = threading.Thread(target=self.run, daemon=True)
@@ -33,6 +34,7 @@ class Unit:
             while not self.stopping.is_set():
                 self.starts += 1
                 with subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log) as process:
+                    self.pid = process.pid
                     while not self.stopping.wait(RESTART_S) and process.poll() is None:
                         pass
                     process.kill()

@@ -55,6 +55,22 @@ class Chart(unittest.TestCase):
                                  f"{directory}/tls.crt")
                 self.assertEqual(result.returncode, 0, result.stderr)
 
+    def test_dynamodb(self):
+        self.assertNotIn("dynamodb", json.dumps(self.render()["StatefulSet", "db-node"]))
+        objects = self.render(dynamodb={"volumes": ["carts", "dynamodb"]})
+        pod = objects["StatefulSet", "db-node"]["spec"]["template"]
+        self.assertEqual(objects["Service", "db-dynamodb"]["spec"]["selector"], pod["metadata"]["labels"])
+        self.assertIn("--volume carts,dynamodb --dynamodb :8000", pod["spec"]["containers"][1]["command"][2])
+        with tempfile.TemporaryDirectory() as directory:
+            for file, text in objects["Secret", "db-dynamodb-tls"]["data"].items():
+                pathlib.Path(directory, file).write_bytes(base64.b64decode(text))
+            for name in "db-dynamodb", "db-node-2.db-node.default.svc.cluster.local":
+                result = attempt("openssl", "verify", "-CAfile", f"{directory}/ca.crt", "-verify_hostname", name,
+                                 f"{directory}/tls.crt")
+                self.assertEqual(result.returncode, 0, result.stderr)
+        self.assert_refused("volume shop is listed twice", dynamodb={"volumes": ["shop"]})
+        self.assert_refused("dynamodb", dynamodb={"volumes": ["a;b"]})
+
     def test_free_text_stays_text(self):
         annotations = {f"note{number}": text for number, text in enumerate(HOSTILE)}
         objects = self.render(nodeAnnotations=annotations, generateSecrets=False)

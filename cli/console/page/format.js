@@ -39,7 +39,8 @@ export const ordinal = rank => ['1st', '2nd', '3rd'][rank - 1] ?? `${rank}th`;
 // "az:b" is how commands write a zone.
 export const targetName = target => (target === 'compute' ? 'writer' : String(target).replace(/^az:/, 'zone '));
 
-const SERVERS = {postgres: 'PostgreSQL', mariadb: 'MariaDB', mysql: 'MySQL', redis: 'Redis', sql: 'SQL endpoint'};
+const SERVERS = {postgres: 'PostgreSQL', mariadb: 'MariaDB', mysql: 'MySQL', redis: 'Redis', sql: 'SQL endpoint',
+  dynamodb: 'DynamoDB'};
 export const serverName = engine => SERVERS[engine] ?? engine;
 
 // The workload is a command of the console, not of hexad.

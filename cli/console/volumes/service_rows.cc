@@ -82,11 +82,21 @@ ServiceRow JobRow(const control::JobStatus& job, const control::JobsPicture& job
 }  // namespace
 
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
-                                   const control::JobsPicture& jobs) {
+                                   const control::JobsPicture& jobs,
+                                   const std::vector<control::Story>& dynamodb_problems) {
   auto rows = nlohmann::ordered_json::array();
   const auto add = [&rows](ServiceRow row) { rows.push_back(ServiceJson(std::move(row))); };
   if (!volume.server.empty()) {
     add(ServerRow(volume));
+  } else if (const auto& tables = volume.tables) {
+    add({.kind = "server",
+         .name = "dynamodb",
+         .state = tables->problems.empty() ? "up" : "down",
+         .address = tables->url,
+         .detail = tables->summary,
+         .problems = dynamodb_problems});
+  } else if (!dynamodb_problems.empty()) {
+    add({.kind = "server", .name = "dynamodb", .state = "failing", .problems = dynamodb_problems});
   } else if (!volume.sql.empty()) {
     add({.kind = "server", .name = "sql", .state = "up", .address = volume.sql});
   }

@@ -12,6 +12,11 @@ storage: 100Gi
 servers:
   - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
 
+# With a volume here, the Service RELEASE-dynamodb serves DynamoDB's API on port 8000 (docs/guides/dynamodb.md).
+# A change restarts the storage nodes, one at a time.
+dynamodb:
+  volumes: []
+
 # Adds the Service RELEASE-VOLUME-active for each server: one address that leads to its active pod.
 activeService: true
 

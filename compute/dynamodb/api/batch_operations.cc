@@ -1,5 +1,6 @@
 #include "compute/dynamodb/api/batch_operations.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -111,6 +112,9 @@ absl::StatusOr<std::string> RunBatchWrite(const Batch& batch, Store& store) {
 }  // namespace
 
 absl::StatusOr<Plan> PlanBatchGetItem(const Request& request) {
+  request.needs.writer = std::ranges::any_of(
+      request["RequestItems"].members(),
+      [](const auto& table) { return table.second["ConsistentRead"].boolean(); });
   Batch batch{Usage(request.json, Usage::Scope::kBatch)};
   for (const auto& [table, reads] : request["RequestItems"].members()) {
     for (const Json key : reads["Keys"].elements())

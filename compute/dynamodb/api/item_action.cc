@@ -58,7 +58,7 @@ absl::StatusOr<std::vector<BoundAction>> BoundAction::BindAll(Store& store,
 
 absl::StatusOr<Item> BoundAction::Read(Store& store, Usage& usage, bool is_consistent) const {
   ASSIGN_OR_RETURN(Item item, ReadItem(store, *table, key));
-  usage.AddRead(*table, "", ItemSize(item), is_consistent);
+  usage.AddRead(store, *table, "", ItemSize(item), is_consistent);
   return item;
 }
 

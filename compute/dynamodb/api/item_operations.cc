@@ -40,6 +40,7 @@ absl::StatusOr<Plan> PlanWrite(ItemAction::Kind kind, const Request& request) {
 absl::StatusOr<Plan> PlanGetItem(const Request& request) {
   ASSIGN_OR_RETURN(ItemAction parsed, ItemAction::Parse(ItemAction::Kind::kGet, request.json));
   const bool is_consistent = request["ConsistentRead"].boolean();
+  request.needs.writer = is_consistent;
   const Usage unused(request.json, Usage::Scope::kSingle);
   return [action = std::move(parsed), is_consistent,
           unused](Store& store) -> absl::StatusOr<std::string> {

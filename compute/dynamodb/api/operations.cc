@@ -65,14 +65,17 @@ absl::StatusOr<const Operation*> FindOperation(std::string_view target) {
                          "; see docs/reference/dynamodb.md"));
 }
 
-absl::StatusOr<Plan> Operation::Prepare(std::string_view body, const std::string& region) const {
+absl::StatusOr<Plan> Operation::Prepare(std::string_view body, const std::string& region,
+                                        Needs* needs) const {
+  Needs found{kind};
   Plan prepared;
   const auto prepare = [&](Json json) -> absl::Status {
     RETURN_IF_ERROR(CheckShape(name, json));
-    ASSIGN_OR_RETURN(prepared, plan({json, region}));
+    ASSIGN_OR_RETURN(prepared, plan({json, region, found}));
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(Json::Parse(body, prepare));
+  if (needs != nullptr) *needs = found;
   return prepared;
 }
 

@@ -12,17 +12,14 @@
 namespace hexad::dynamodb {
 
 struct Operation {
-  enum class Kind : uint8_t {
-    kRead,
-    kWrite,
-    kFreeingWrite,  // also allowed while the disks are full
-  };
+  using Kind = Needs::Kind;
 
   std::string_view name;
   Kind kind = Kind::kRead;
   absl::StatusOr<Plan> (*plan)(const Request&) = nullptr;
 
-  absl::StatusOr<Plan> Prepare(std::string_view body, const std::string& region) const;
+  absl::StatusOr<Plan> Prepare(std::string_view body, const std::string& region,
+                               Needs* needs = nullptr) const;
 };
 
 std::span<const Operation> AllOperations();

@@ -2,6 +2,7 @@
 // returns a plan. The plan runs on a snapshot, perhaps more than once, and returns the response.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -15,9 +16,22 @@ namespace hexad::dynamodb {
 // It keeps no view of the request.
 using Plan = std::function<absl::StatusOr<std::string>(Store&)>;
 
+// Where a plan may run.
+struct Needs {
+  enum class Kind : uint8_t {
+    kRead,
+    kWrite,
+    kFreeingWrite,  // also allowed while the disks are full
+  };
+
+  Kind kind = Kind::kRead;
+  bool writer = true;  // otherwise a replica will do
+};
+
 struct Request {
   Json json;
   std::string region;  // of its signature. It only appears in ARNs.
+  Needs& needs;        // those of its operation, until the first phase knows better
 
   Json operator[](std::string_view name) const { return json[name]; }
 };

@@ -41,6 +41,7 @@ absl::StatusOr<RangeRead> ParseRangeRead(const Request& request, ClauseSet set) 
                  request["Select"].string()};
   read.limit = request["Limit"].integer(INT64_MAX);
   read.is_consistent = request["ConsistentRead"].boolean();
+  request.needs.writer = read.is_consistent;
   if (const Json start = request["ExclusiveStartKey"]) {
     ASSIGN_OR_RETURN(read.start, ParseItem(start));
   }
@@ -78,7 +79,7 @@ class RangeReader {
     if (returns_items()) out_.End();
     out_.Number("Count", matched_).Number("ScannedCount", scanned_);
     if (Exists(last_key_)) WriteItem(out_, "LastEvaluatedKey", last_key_);
-    usage_.AddRead(table_, read_.index, bytes_, read_.is_consistent);
+    usage_.AddRead(store_, table_, read_.index, bytes_, read_.is_consistent);
     return usage_.Finish(out_);
   }
 
@@ -141,7 +142,7 @@ class RangeReader {
     ASSIGN_OR_RETURN(const std::string key, table_.LocateItem(entry));
     ASSIGN_OR_RETURN(Item item, ReadItem(store_, table_, key));
     fetched_bytes_ += ItemSize(item);
-    usage_.AddRead(table_, "", ItemSize(item), read_.is_consistent);
+    usage_.AddRead(store_, table_, "", ItemSize(item), read_.is_consistent);
     return item;
   }
 

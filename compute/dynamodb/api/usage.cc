@@ -14,23 +14,27 @@ Usage::Usage(Json request, Scope scope)
       detail_(request["ReturnConsumedCapacity"].text("NONE")),
       wants_collections_(request["ReturnItemCollectionMetrics"].text() == "SIZE") {}
 
-void Usage::AddRead(const Table& table, const std::string& index, size_t bytes,
-                    bool is_consistent) {
+void Usage::Add(Store& store, const Table& table, const std::string& index, uint64_t half_units) {
+  if (scope_ == Scope::kTransaction && index.empty()) half_units *= 2;
+  store.consumed().push_back({table.name, index, has_writes_, static_cast<double>(half_units) / 2});
   if (detail_ == "NONE") return;
   OfTable& used = tables_[table.name];
   used.table = &table;
-  used.half_units[index] += std::max<size_t>((bytes + 4095) / 4096, 1) * (is_consistent ? 2 : 1);
+  used.half_units[index] += half_units;
+}
+
+void Usage::AddRead(Store& store, const Table& table, const std::string& index, size_t bytes,
+                    bool is_consistent) {
+  Add(store, table, index, std::max<size_t>((bytes + 4095) / 4096, 1) * (is_consistent ? 2 : 1));
 }
 
 absl::Status Usage::AddWrite(Store& store, const Table& table, const Item& key,
                              const WriteUnits& units) {
-  if (detail_ == "NONE" && !wants_collections_) return absl::OkStatus();
   has_writes_ = true;
-  OfTable& used = tables_[table.name];
-  used.table = &table;
-  for (const auto& [index, count] : units) used.half_units[index] += 2 * count;
+  for (const auto& [index, count] : units) Add(store, table, index, 2 * count);
   if (!wants_collections_ || table.CountIndexes(Index::Kind::kLocal) == 0) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Tree::Counts counts, store.tree(table.root).ReadCounts());
+  OfTable& used = tables_[table.name];
   used.stored_bytes = counts.bytes * (1 + table.CountIndexes(Index::Kind::kLocal));
   Item collection = KeyOf({table.key.front()}, key);
   if (std::ranges::count(used.collections, collection) == 0)
@@ -56,7 +60,6 @@ void Usage::WriteCapacity(JsonWriter& out, const OfTable& used) const {
     WriteUnitsOf(list.Object(name), half_units);
     list.End();
   }
-  if (scope_ == Scope::kTransaction) own *= 2;
   WriteUnitsOf(out.Object("ConsumedCapacity").Text("TableName", used.table->name),
                own + of_indexes);
   if (detail_ == "INDEXES") {

@@ -22,7 +22,8 @@ class Usage {
   Usage(Json request, Scope scope);
 
   // `index` is empty for the table.
-  void AddRead(const Table& table, const std::string& index, size_t bytes, bool is_consistent);
+  void AddRead(Store& store, const Table& table, const std::string& index, size_t bytes,
+               bool is_consistent);
   absl::Status AddWrite(Store& store, const Table& table, const Item& key, const WriteUnits& units);
   // Ends the response.
   std::string Finish(JsonWriter& out) const;
@@ -35,6 +36,7 @@ class Usage {
     uint64_t stored_bytes = 0;  // at most, with the local indexes
   };
 
+  void Add(Store& store, const Table& table, const std::string& index, uint64_t half_units);
   void WriteUnitsOf(JsonWriter& out, uint64_t half_units) const;
   void WriteCapacity(JsonWriter& out, const OfTable& used) const;
   void WriteCollections(JsonWriter& out) const;

@@ -61,6 +61,7 @@ void TableVolume::Read(const Plan& plan, Done done) {
   const auto replies = std::make_shared<std::vector<Reply>>();
   replies->push_back({std::move(done), store.Run(plan)});
   INVARIANT(store.pager().edited_bytes() == 0);
+  if (database_->is_replica()) return Deliver(replies, database_->Admit(*snapshot));
   Confirm(snapshot->lineage, replies);
 }
 

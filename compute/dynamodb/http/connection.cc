@@ -28,12 +28,25 @@ absl::Status Overloaded() {
 
 }  // namespace
 
-void HttpConnection::Start() {
+void HttpConnection::Start(std::shared_ptr<asio::ssl::context> tls) {
+  tls_context_ = std::move(tls);
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     asio::error_code gone;  // the first read reports it
     self->socket_.set_option(asio::ip::tcp::no_delay(true), gone);
-    self->Parse();
+    self->tls_context_ != nullptr ? self->ShakeHands() : self->Parse();
   });
+}
+
+void HttpConnection::ShakeHands() {
+  Enter(Phase::kReceiving);
+  tls_.emplace(socket_, *tls_context_)
+      .async_handshake(asio::ssl::stream_base::server, [self = shared_from_this()](
+                                                           const asio::error_code& error) {
+        if (!error) return self->Parse();
+        if (ERR_GET_REASON(static_cast<unsigned long>(error.value())) != SSL_R_HTTP_REQUEST) return;
+        self->tls_.reset();
+        self->Refuse(400, Invalid("This port needs TLS; use https:// in the URL"));
+      });
 }
 
 void HttpConnection::Close() {
@@ -66,13 +79,13 @@ bool HttpConnection::Reserve(size_t bytes) {
 }
 
 void HttpConnection::Receive() {
-  socket_.async_read_some(asio::buffer(input_),
-                          [self = shared_from_this()](const asio::error_code& error, size_t count) {
-                            if (error) return;
-                            if (self->parser_.has_value())
-                              self->parser_->Append({self->input_.data(), count});
-                            self->Parse();
-                          });
+  auto received = [self = shared_from_this()](const asio::error_code& error, size_t count) {
+    if (error) return;
+    if (self->parser_.has_value()) self->parser_->Append({self->input_.data(), count});
+    self->Parse();
+  };
+  if (tls_.has_value()) return tls_->async_read_some(asio::buffer(input_), std::move(received));
+  socket_.async_read_some(asio::buffer(input_), std::move(received));
 }
 
 void HttpConnection::Parse() {
@@ -102,7 +115,7 @@ void HttpConnection::Handle(HttpRequest request) {
       std::move(request), [self = shared_from_this(), guard, keep_alive](HttpResponse result) {
         asio::dispatch(guard.get_executor(), [self, keep_alive, response = std::move(result)] {
           // After a server error, a new connection may reach a new writer.
-          self->Respond(response, keep_alive && response.status <= 400);
+          self->Respond(response, keep_alive && response.status <= 403);
         });
       });
 }
@@ -121,12 +134,12 @@ void HttpConnection::Respond(const HttpResponse& response, bool keep_alive) {
 
 void HttpConnection::Send(std::string bytes, void (HttpConnection::*next)()) {
   output_ = std::move(bytes);
-  asio::async_write(
-      socket_, asio::buffer(output_),
-      [self = shared_from_this(), next](const asio::error_code& error, size_t /*count*/) {
-        std::string().swap(self->output_);
-        if (!error) ((*self).*next)();
-      });
+  auto sent = [self = shared_from_this(), next](const asio::error_code& error, size_t /*count*/) {
+    std::string().swap(self->output_);
+    if (!error) ((*self).*next)();
+  };
+  if (tls_.has_value()) return asio::async_write(*tls_, asio::buffer(output_), std::move(sent));
+  asio::async_write(socket_, asio::buffer(output_), std::move(sent));
 }
 
 // Closing with unread input would reset the connection, and the client could miss the response.

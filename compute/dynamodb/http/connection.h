@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <asio/ssl.hpp>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -35,7 +36,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       : socket_(std::move(socket)), context_(context) {}
   ~HttpConnection() { context_.buffered_bytes -= reserved_; }
 
-  void Start();
+  // With TLS unless `tls` is null.
+  void Start(std::shared_ptr<asio::ssl::context> tls);
   // Unless it owes a response: its client could not tell whether to repeat the request.
   void Close();
   // Its client has been too slow to send or to read.
@@ -47,6 +49,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   void Enter(Phase phase);
   bool Reserve(size_t bytes);
+  void ShakeHands();
   void Receive();
   void Parse();
   void Handle(HttpRequest request);
@@ -56,6 +59,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void Linger();
 
   compute::Socket socket_;
+  std::shared_ptr<asio::ssl::context> tls_context_;
+  std::optional<asio::ssl::stream<compute::Socket&>> tls_;
   HttpContext& context_;
   std::optional<HttpParser> parser_{std::in_place};  // none after the last request
   std::array<char, 16384> input_{};

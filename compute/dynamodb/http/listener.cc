@@ -9,14 +9,16 @@
 
 namespace hexad::dynamodb {
 
-absl::StatusOr<int> HttpListener::Listen(const std::string& address) {
+absl::StatusOr<int> HttpListener::Listen(const std::string& address, bool has_keys) {
   const auto parsed = topology::ParseListenAddress(address).value_or(topology::HostPort());
   asio::error_code error;
   const asio::ip::tcp::endpoint at(asio::ip::make_address(parsed.BareHost(), error),
                                    static_cast<uint16_t>(parsed.port));
-  if (error || !at.address().is_loopback()) {
-    return absl::InvalidArgumentError(Concat("cannot serve DynamoDB on ", Quote(address),
-                                             ": it checks no credentials; use 127.0.0.1:PORT"));
+  if (error || (!at.address().is_loopback() && (!has_keys || tls_.Get() == nullptr))) {
+    return absl::InvalidArgumentError(
+        Concat("cannot serve DynamoDB on ", Quote(address),
+               error ? ": expected IP:PORT"
+                     : ": use 127.0.0.1:PORT, or add --dynamodb-keys and --dynamodb-tls"));
   }
   acceptor_.open(at.protocol(), error);
   if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
@@ -51,7 +53,7 @@ void HttpListener::Accept() {
         if (error) return spdlog::warn("a DynamoDB client was not accepted: {}", error.message());
         const auto connection = std::make_shared<HttpConnection>(std::move(socket), context_);
         connections_.push_back(connection);
-        connection->Start();
+        connection->Start(tls_.Get());
         Accept();
       });
 }

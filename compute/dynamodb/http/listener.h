@@ -1,4 +1,4 @@
-// Accepts HTTP connections on a loopback address, and closes those whose clients are too slow.
+// Accepts HTTP connections, and closes those whose clients are too slow.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/dynamodb/http/connection.h"
+#include "compute/dynamodb/http/reloaded.h"
 
 namespace hexad::dynamodb {
 
@@ -20,8 +21,12 @@ class HttpListener {
   HttpListener(asio::io_context& io, HttpHandler handler, uint64_t first_request_id)
       : io_(io), context_{std::move(handler), first_request_id}, acceptor_(asio::make_strand(io)) {}
 
-  // Returns the port.
-  absl::StatusOr<int> Listen(const std::string& address);
+  absl::Status UseTls(Reloaded<asio::ssl::context>::Loader load) {
+    return tls_.Start(std::move(load));
+  }
+  absl::Status CheckTls() { return tls_.outcome(); }
+  // Returns the port. Without both TLS and keys, the address must be loopback.
+  absl::StatusOr<int> Listen(const std::string& address, bool has_keys);
   // Closes each connection once it has responded. Thread-safe.
   void Stop();
 
@@ -31,6 +36,7 @@ class HttpListener {
 
   asio::io_context& io_;
   HttpContext context_;
+  Reloaded<asio::ssl::context> tls_;
   // The rest belongs to the acceptor's strand.
   asio::ip::tcp::acceptor acceptor_;
   asio::steady_timer sweep_timer_{acceptor_.get_executor()};

@@ -35,11 +35,6 @@ struct HttpParser::State : http::request_parser<GrowingBody> {
   }
 };
 
-std::string_view HttpRequest::Header(std::string_view name) const {
-  const auto found = std::ranges::find(headers, name, &std::pair<std::string, std::string>::first);
-  return found == headers.end() ? std::string_view() : found->second;
-}
-
 std::string FormatResponse(const HttpResponse& response, uint64_t request_id, bool keep_alive) {
   const std::string& body = response.body;
   const auto crc = crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size());

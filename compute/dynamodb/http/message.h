@@ -1,4 +1,4 @@
-// HTTP requests and responses, as far as DynamoDB's API needs them.
+// Parses HTTP requests, and formats responses.
 #pragma once
 
 #include <cstdint>
@@ -10,25 +10,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/wire/http_types.h"
 
 namespace hexad::dynamodb {
-
-struct HttpRequest {
-  std::string method;
-  std::string target;
-  std::vector<std::pair<std::string, std::string>> headers;  // names in lower case
-  std::string body;
-  bool keep_alive = false;
-
-  // Empty if there is none.
-  std::string_view Header(std::string_view name) const;
-};
-
-struct HttpResponse {
-  int status = 200;
-  std::string body;
-  bool had_effect = false;  // so no error may take its place
-};
 
 std::string FormatResponse(const HttpResponse& response, uint64_t request_id, bool keep_alive);
 

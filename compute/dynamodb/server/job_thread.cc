@@ -46,7 +46,8 @@ void JobThread::Run(const std::stop_token& stop) {
 
 std::vector<JobThread::DueJob> JobThread::FindDueJobs() {
   std::vector<DueJob> due;
-  for (const auto& [name, tables] : volumes_.Writable()) {
+  for (const auto& [name, tables] : volumes_.Opened()) {
+    if (tables->database().volume().Status().mode != compute::VolumeMode::kReadWrite) continue;
     std::vector<Job> jobs;
     const auto list = [&jobs](Store& store) -> absl::StatusOr<std::string> {
       ASSIGN_OR_RETURN(jobs, ListJobs(store));

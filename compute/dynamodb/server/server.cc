@@ -12,34 +12,59 @@
 #include "compute/dynamodb/http/listener.h"
 #include "compute/dynamodb/server/job_thread.h"
 #include "compute/dynamodb/server/service.h"
+#include "compute/dynamodb/server/tls_context.h"
 #include "compute/io/clocks.h"
+#include "compute/server/computes_file.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
 namespace {
 
-// So many requests can wait for pages at once.
-constexpr int kServerThreads = 64;
+// So many requests can wait for pages or for the writer at once.
+constexpr int kServerThreads = 128;
+
+absl::StatusOr<std::vector<std::string>> WriterCandidates(const ServerOptions& options) {
+  if (!options.writers.empty()) return options.writers;
+  if (options.computes_file.empty())
+    return absl::NotFoundError("this replica has no --dynamodb-writer");
+  ASSIGN_OR_RETURN(const compute::ComputesFile computes,
+                   compute::ReadComputes(options.computes_file));
+  const std::string port = options.address.substr(options.address.rfind(':'));
+  std::vector<std::string> addresses;
+  addresses.reserve(computes.addresses.size());
+  for (const auto& [id, address] : computes.addresses)
+    addresses.push_back(address.substr(0, address.rfind(':')) + port);
+  return addresses;
+}
 
 class AsioServer final : public Server, private Environment {
  public:
-  AsioServer(compute::OpenVolumes& volumes, metrics::MetricsServer& metrics)
+  AsioServer(const ServerOptions& options, VolumeSource volumes, metrics::MetricsServer& metrics)
       : page_waits_(metrics.Counter("hexad_dynamodb_page_waits_total",
                                     "Times that a volume's write queue waited for pages")),
         volumes_(volumes, *this),
-        service_(volumes_, *this, metrics),
+        forwarder_(std::bind_front(WriterCandidates, options),
+                   options.tls_dir.empty() ? "" : options.tls_dir + "/ca.crt"),
+        service_(
+            {volumes_, *this, authenticator_, forwarder_, [this] { return listener_.CheckTls(); }},
+            metrics),
         listener_(runners_.io(), std::bind_front(&Service::Handle, &service_),
                   compute::RandomNumber()) {}
 
   ~AsioServer() override {
     jobs_.reset();
     service_.StopRetrying();
+    forwarder_.Stop();
     listener_.Stop();
     runners_.Join();
   }
 
-  absl::Status Serve(const std::string& address) {
-    ASSIGN_OR_RETURN(const int port, listener_.Listen(address));
+  absl::Status Serve(const ServerOptions& options) {
+    const bool has_keys = !options.keys_file.empty();
+    if (has_keys) authenticator_.UseKeys(options.keys_file);
+    if (!options.tls_dir.empty())
+      RETURN_IF_ERROR(listener_.UseTls(TlsContextLoader(options.tls_dir)));
+    ASSIGN_OR_RETURN(const int port, listener_.Listen(options.address, has_keys));
     spdlog::info("DynamoDB on port {}", port);
     jobs_.emplace(volumes_);
     return absl::OkStatus();
@@ -64,6 +89,8 @@ class AsioServer final : public Server, private Environment {
   prometheus::Counter& page_waits_;
   compute::Runners runners_{kServerThreads};
   TableVolumes volumes_;
+  Authenticator authenticator_;
+  Forwarder forwarder_;
   Service service_;
   HttpListener listener_;
   std::optional<JobThread> jobs_;
@@ -71,11 +98,12 @@ class AsioServer final : public Server, private Environment {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const std::string& address,
-                                                      compute::OpenVolumes& volumes,
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
+                                                      VolumeSource volumes,
                                                       metrics::MetricsServer& metrics) {
-  auto server = std::make_unique<AsioServer>(volumes, metrics);
-  RETURN_IF_ERROR(server->Serve(address));
+  if (options.address.empty()) return nullptr;
+  auto server = std::make_unique<AsioServer>(options, volumes, metrics);
+  RETURN_IF_ERROR(server->Serve(options));
   return server;
 }
 

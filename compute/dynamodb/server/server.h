@@ -3,18 +3,36 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/server/open_volumes.h"
+#include "compute/server/replica_volumes.h"
 #include "metrics/metrics_server.h"
 
 namespace hexad::dynamodb {
 
+struct ServerOptions {
+  std::string address;
+  std::string keys_file;
+  std::string tls_dir;
+  // Where the writer may be. If empty: on the hosts of `computes_file`, at this server's port.
+  std::vector<std::string> writers;
+  std::string computes_file;
+};
+
+// Exactly one is set.
+struct VolumeSource {
+  compute::OpenVolumes* opened = nullptr;
+  compute::ReplicaVolumes* followed = nullptr;
+};
+
 // Its destructor waits for the requests under way, so close the volumes first.
 class Server {
  public:
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const std::string& address,
-                                                       compute::OpenVolumes& volumes,
+  // Null if the options have no address.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const ServerOptions& options,
+                                                       VolumeSource volumes,
                                                        metrics::MetricsServer& metrics);
   virtual ~Server() = default;
 };

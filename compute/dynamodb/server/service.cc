@@ -1,45 +1,22 @@
 #include "compute/dynamodb/server/service.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <string_view>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
+#include "compute/dynamodb/server/error_response.h"
+#include "compute/dynamodb/server/overview.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/io/clocks.h"
+#include "process/status_macros.h"
+#include "quorum/base/check.h"
 
 namespace hexad::dynamodb {
 namespace {
 
 constexpr Duration kRetryFor = Duration::Seconds(5);
+constexpr Duration kRetryChecksFor = Duration::Millis(1500);
 constexpr Duration kRetryPause = Duration::Millis(20);
-
-HttpResponse ErrorResponse(int status, std::string_view type, const std::string& message) {
-  return {status, ErrorBody(ApiError(type, message))};
-}
-
-// A web page can reach loopback directly, which sets Origin, or by a DNS name of its own.
-bool IsFromLocalProgram(const HttpRequest& request) {
-  const std::string_view header = request.Header("host");
-  const std::string_view host =
-      header.substr(0, header.starts_with('[') ? header.find(']') + 1 : header.find(':'));
-  const bool is_loopback =
-      host == "localhost" || host == "[::1]" ||
-      (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
-  return is_loopback && request.Header("origin").empty();
-}
-
-// From "Credential=KEY/DATE/REGION/dynamodb/aws4_request".
-std::string RegionOf(const HttpRequest& request) {
-  const std::string_view header = request.Header("authorization");
-  const std::string_view before = header.substr(0, header.find("/dynamodb/aws4_request"));
-  const std::string_view region = before.substr(before.rfind('/') + 1);
-  const auto is_plain = [](uint8_t byte) { return absl::ascii_isalnum(byte) || byte == '-'; };
-  return std::string(!region.empty() && region.size() <= 64 && std::ranges::all_of(region, is_plain)
-                         ? region
-                         : "us-east-1");
-}
 
 std::string VolumeOf(std::string_view path) {
   if (path.starts_with('/')) path.remove_prefix(1);
@@ -47,40 +24,25 @@ std::string VolumeOf(std::string_view path) {
   return path.empty() ? "dynamodb" : absl::StrReplaceAll(std::string(path), {{"%40", "@"}});
 }
 
-bool IsDiskFull(const absl::Status& error) {
-  return error.GetPayload(compute::kDiskSpacePayload).has_value();
-}
-
-bool IsTransient(const absl::Status& error) {
-  const compute::UserError fate = compute::UserErrorOf(error);
-  if (IsDiskFull(error) || fate == compute::UserError::kCommitUnknown) return false;
-  return fate != compute::UserError::kNone || absl::IsUnavailable(error) ||
-         absl::IsCancelled(error) || absl::IsDeadlineExceeded(error);
-}
-
-HttpResponse ResponseToError(const std::string& volume, const absl::Status& error) {
-  if (!ErrorType(error).empty()) return {400, ErrorBody(error)};
-  const std::string cause = Concat("Volume ", volume, ": ", std::string(error.message()));
-  if (IsDiskFull(error))
-    return ErrorResponse(400, kLimitError, cause + ". DeleteTable still works");
-  if (IsTransient(error))
-    return ErrorResponse(503, "ServiceUnavailable",
-                         cause + ". Nothing was changed; see hexad status");
-  if (absl::IsNotFound(error)) {
-    return ErrorResponse(400, kNotFoundError,
-                         Concat("There is no volume ", volume,
-                                "; check the URL's path, or create it with hexad dynamodb"));
-  }
-  if (absl::IsResourceExhausted(error)) return ErrorResponse(400, kLimitError, cause);
-  if (absl::IsFailedPrecondition(error) || absl::IsOutOfRange(error))
-    return ErrorResponse(400, kValidationError, cause);
-  return ErrorResponse(500, "InternalServerError", cause);
+absl::Status Authorize(const AccessKey& key, const std::string& volume, Permission needed) {
+  if (key.On(volume) >= needed) return absl::OkStatus();
+  if (key.patterns.empty())
+    return ApiError(kDeniedError, "Only the health check at / needs no signature");
+  return ApiError(
+      kDeniedError,
+      Concat("This key may not ", needed == Permission::kRead ? "read" : "write", " volume ",
+             Quote(absl::CHexEscape(volume)), "; see the server's file of keys"));
 }
 
 }  // namespace
 
-Service::Service(TableVolumes& volumes, Environment& environment, metrics::MetricsServer& metrics)
-    : volumes_(volumes), environment_(environment) {
+Service::Service(Parts parts, metrics::MetricsServer& metrics)
+    : parts_(std::move(parts)),
+      traffic_(metrics),
+      forwarded_(metrics.Counter("hexad_dynamodb_forwarded_total",
+                                 "Requests that the writer answered for this compute")),
+      denied_(metrics.Counter("hexad_dynamodb_unauthenticated_total",
+                              "Requests refused for their signature or origin")) {
   for (const Operation& operation : AllOperations()) {
     for (const int status : {2, 4, 5}) {
       const metrics::Labels labels = {{"operation", std::string(operation.name)},
@@ -91,57 +53,112 @@ Service::Service(TableVolumes& volumes, Environment& environment, metrics::Metri
   }
 }
 
-void Service::Handle(const HttpRequest& request, Respond respond) {
-  if (!IsFromLocalProgram(request)) {
-    return respond(
-        ErrorResponse(403, "AccessDeniedException",
-                      "Web pages and other host names are refused; use 127.0.0.1 or localhost"));
+void Service::Handle(HttpRequest request, Respond respond) {
+  auto key = parts_.authenticator.Identify(request);
+  if (!key.ok()) {
+    denied_.Increment();
+    return respond({ErrorType(key.status()) == kDeniedError ? 403 : 400, ErrorBody(key.status())});
   }
-  // The health check is a real read.
-  const bool is_check = request.method == "GET";
-  if (!is_check && request.method != "POST")
+  if (request.method == kWriterProbe)
+    return respond({parts_.volumes.HoldsLease() ? 200 : kNotTheWriter, "{}"});
+  if (request.method != "GET" && request.method != "POST")
     return respond(
         ErrorResponse(405, "UnknownOperationException", "Use POST, or GET for a health check"));
-  const auto operation =
-      FindOperation(is_check ? "DynamoDB_20120810.ListTables" : request.Header("x-amz-target"));
-  if (!operation.ok()) return respond({400, ErrorBody(operation.status())});
-  const auto call = std::make_shared<Call>(Call{std::move(respond),
-                                                *operation,
-                                                VolumeOf(request.target),
-                                                compute::MonotonicNow() + kRetryFor,
-                                                {}});
-  auto plan = is_check ? Plan([](Store& /*store*/) { return "{}"; })
-                       : call->operation->Prepare(request.body, RegionOf(request));
-  if (!plan.ok()) return Finish(call, plan.status());
-  call->plan = *std::move(plan);
+  const auto call =
+      std::make_shared<Call>(Call{std::move(request), std::move(respond),
+                                  compute::MonotonicNow() + kRetryFor, *std::move(key)});
+  if (absl::Status prepared = Prepare(*call); !prepared.ok()) return Finish(call, prepared);
   Attempt(call);
 }
 
-void Service::Attempt(const std::shared_ptr<Call>& call) {
-  const auto tables = volumes_.Find(call->volume);
+absl::Status Service::Prepare(Call& call) const {
+  const HttpRequest& request = call.request;
+  if (request.method == "GET") call.request.body.clear();
+  if (request.method == "GET" && request.target == "/") {
+    call.deadline = compute::MonotonicNow() + kRetryChecksFor;
+    return absl::OkStatus();
+  }
+  call.path = VolumeOf(request.target);
+  RETURN_IF_ERROR(Authorize(call.key, call.volume(), Permission::kRead));
+  if (request.method == "GET") {
+    call.plan = [](Store& /*store*/) { return "{}"; };
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(call.operation, FindOperation(request.Header("x-amz-target")));
+  ASSIGN_OR_RETURN(call.plan,
+                   call.operation->Prepare(request.body, RegionOf(request), &call.needs));
+  if (!parts_.volumes.is_replica() || call.path != call.volume()) call.needs.writer = true;
+  return call.needs.kind == Operation::Kind::kRead
+             ? absl::OkStatus()
+             : Authorize(call.key, call.volume(), Permission::kWrite);
+}
+
+void Service::Attempt(const SharedCall& call) {
+  if (call->path.empty()) return CheckHealth(call);
+  call->needs.writer && !parts_.volumes.is_writer() ? Forward(call) : Run(call);
+}
+
+void Service::Run(const SharedCall& call) {
+  const auto tables = parts_.volumes.Find(call->path);
   if (!tables.ok()) return Finish(call, tables.status());
-  TableVolume::Done done = std::bind_front(&Service::Finish, this, call);
-  const Operation::Kind kind = call->operation->kind;
-  if (kind == Operation::Kind::kRead) return (*tables)->Read(call->plan, std::move(done));
-  // A client that has given up may have sent it again.
-  const auto unless_late = [call, deadline = compute::MonotonicNow() + kRetryFor](Store& store) {
-    return compute::MonotonicNow() < deadline
-               ? call->plan(store)
-               : absl::DeadlineExceededError("the write queue is stalled");
+  Plan metered = [call, deadline = compute::MonotonicNow() +
+                                   kRetryFor](Store& store) -> absl::StatusOr<std::string> {
+    // A client that has given up may have sent it again.
+    if (compute::MonotonicNow() >= deadline)
+      return absl::DeadlineExceededError("the write queue is stalled");
+    auto result = call->plan(store);
+    call->consumed = std::move(store.consumed());
+    return result;
   };
-  (*tables)->Write({std::make_shared<Plan>(unless_late), std::move(done),
+  TableVolume::Done done = std::bind_front(&Service::Finish, this, call);
+  const Operation::Kind kind = call->needs.kind;
+  if (kind == Operation::Kind::kRead) return (*tables)->Read(metered, std::move(done));
+  INVARIANT(!parts_.volumes.is_replica());
+  (*tables)->Write({std::make_shared<Plan>(std::move(metered)), std::move(done),
                     kind == Operation::Kind::kFreeingWrite});
 }
 
-void Service::Finish(const std::shared_ptr<Call>& call, absl::StatusOr<std::string> result) {
+void Service::Forward(const SharedCall& call) {
+  if (!call->request.Header(kForwardedHeader).empty()) return call->respond({kNotTheWriter, "{}"});
+  const bool is_read = call->needs.kind == Operation::Kind::kRead;
+  auto response = parts_.forwarder.Forward(call->request);
+  if (!response.ok())
+    return Finish(
+        call, is_read ? absl::UnavailableError(response.status().message()) : response.status());
+  forwarded_.Increment();
+  response->had_effect = !is_read;
+  call->respond(*std::move(response));
+}
+
+// An unsigned check costs no read and no forwarding, and learns no names.
+void Service::CheckHealth(const SharedCall& call) {
+  const bool is_signed = !call->key.patterns.empty();
+  const bool is_writer = parts_.volumes.is_writer();
+  absl::Status files = parts_.authenticator.CheckKeys();
+  files.Update(parts_.check_tls());
+  if (is_signed && !files.ok())
+    return call->respond(ResponseToError("", absl::InternalError(files.message())));
+  if (is_signed && !is_writer) return Forward(call);
+  if (is_writer ? !parts_.volumes.HoldsLease() : !parts_.forwarder.Writer().ok())
+    return Finish(call, absl::UnavailableError("there is no writer with a quorum"));
+  Finish(call, is_signed ? DescribeVolumes(parts_.volumes, call->key) : "{}");
+}
+
+void Service::Finish(const SharedCall& call, absl::StatusOr<std::string> result) {
+  // This replica may lag too much, or lack a new table.
+  const std::string type = ErrorType(result.status());
+  const bool may_lag = !result.ok() && (type.empty() || type == kNotFoundError);
+  if (may_lag && !std::exchange(call->needs.writer, true)) return Attempt(call);
   if (!result.ok() && IsTransient(result.status()) && retries_ &&
       compute::MonotonicNow() < call->deadline) {
-    return environment_.Post(kRetryPause, [this, call] { Attempt(call); });
+    return parts_.environment.Post(kRetryPause, [this, call] { Attempt(call); });
   }
   HttpResponse response = result.ok() ? HttpResponse{200, *std::move(result)}
-                                      : ResponseToError(call->volume, result.status());
-  response.had_effect = response.status == 200 && call->operation->kind != Operation::Kind::kRead;
-  requests_.at({call->operation, response.status / 100})->Increment();
+                                      : ResponseToError(call->path, result.status());
+  response.had_effect = response.status == 200 && call->needs.kind != Operation::Kind::kRead;
+  if (call->operation != nullptr)
+    requests_.at({call->operation, response.status / 100})->Increment();
+  if (response.status < 500) traffic_.Count(call->volume(), call->consumed);
   call->respond(std::move(response));
 }
 

@@ -1,4 +1,5 @@
-// Answers an HTTP request: checks its origin, plans it, and runs it on the volume that its path names.
+// Answers an HTTP request: authenticates it, plans it, and runs it on the volume that its path names,
+// or forwards it to the writer.
 #pragma once
 
 #include <atomic>
@@ -7,12 +8,14 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/dynamodb/api/operations.h"
-#include "compute/dynamodb/http/message.h"
+#include "compute/dynamodb/server/authenticator.h"
+#include "compute/dynamodb/server/forwarder.h"
 #include "compute/dynamodb/server/table_volumes.h"
-#include "metrics/metrics_server.h"
+#include "compute/dynamodb/server/traffic.h"
 
 namespace hexad::dynamodb {
 
@@ -20,28 +23,48 @@ namespace hexad::dynamodb {
 class Service {
  public:
   using Respond = std::function<void(HttpResponse)>;
+  struct Parts {
+    TableVolumes& volumes;
+    Environment& environment;
+    Authenticator& authenticator;
+    Forwarder& forwarder;
+    std::function<absl::Status()> check_tls;
+  };
 
-  Service(TableVolumes& volumes, Environment& environment, metrics::MetricsServer& metrics);
+  Service(Parts parts, metrics::MetricsServer& metrics);
 
-  void Handle(const HttpRequest& request, Respond respond);
+  void Handle(HttpRequest request, Respond respond);
   void StopRetrying() { retries_ = false; }
 
  private:
   struct Call {
+    HttpRequest request;
     Respond respond;
-    const Operation* operation = nullptr;
-    std::string volume;
-    Instant deadline;
-    Plan plan;
+    Instant deadline;  // for retries
+    AccessKey key = {};
+    const Operation* operation = nullptr;  // none: a health check
+    std::string path = {};                 // VOLUME or VOLUME@LSN; empty: the overview
+    Needs needs = {};
+    Plan plan = {};
+    std::vector<Consumption> consumed = {};  // by the plan's last run
+
+    std::string volume() const { return path.substr(0, path.find('@')); }
   };
+  using SharedCall = std::shared_ptr<Call>;
 
-  void Attempt(const std::shared_ptr<Call>& call);
-  void Finish(const std::shared_ptr<Call>& call, absl::StatusOr<std::string> result);
+  absl::Status Prepare(Call& call) const;
+  void Attempt(const SharedCall& call);
+  void Run(const SharedCall& call);
+  void Forward(const SharedCall& call);
+  void CheckHealth(const SharedCall& call);
+  void Finish(const SharedCall& call, absl::StatusOr<std::string> result);
 
-  TableVolumes& volumes_;
-  Environment& environment_;
+  const Parts parts_;
+  Traffic traffic_;
   // By operation and status class.
   std::map<std::pair<const Operation*, int>, prometheus::Counter*> requests_;
+  prometheus::Counter& forwarded_;
+  prometheus::Counter& denied_;
   std::atomic<bool> retries_ = true;
 };
 

@@ -35,15 +35,27 @@ absl::StatusOr<std::shared_ptr<compute::Database>> AsOfCommit(
 
 }  // namespace
 
+bool TableVolumes::HoldsLease() const {
+  if (!is_writer()) return false;
+  for (const auto& [name, volume] : source_.opened->All()) {
+    if (volume->Status().mode != compute::VolumeMode::kFenced)
+      return compute::AwaitLease(*volume, Duration::Millis(500)).ok();
+  }
+  return source_.opened->Describe().empty();
+}
+
 std::shared_ptr<TableVolume> TableVolumes::Wrap(const std::string& name,
                                                 std::shared_ptr<compute::Volume> volume) {
   std::shared_ptr<TableVolume> replaced;  // closing it takes a while, so it ends after the lock
   const absl::MutexLock lock(&mutex_);
   std::shared_ptr<TableVolume>& known = by_name_[name];
   if (known == nullptr || &known->database().volume() != volume.get()) {
+    compute::ReplicaHooks hooks;
+    if (is_replica())
+      hooks.admit = std::bind_front(&compute::ReplicaVolumes::Admit, source_.followed);
     replaced = std::exchange(
-        known, std::make_shared<TableVolume>(std::make_shared<compute::Database>(std::move(volume)),
-                                             environment_));
+        known, std::make_shared<TableVolume>(
+                   std::make_shared<compute::Database>(std::move(volume), hooks), environment_));
   }
   return known;
 }
@@ -56,31 +68,36 @@ absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::strin
       (at != std::string::npos && !absl::SimpleAtoi(name.substr(at + 1), &lsn))) {
     return Invalid("The URL's path must be /VOLUME or /VOLUME@LSN; hexad dynamodb prints it");
   }
-  auto volume = volumes_.Find(volume_name);
+  if (is_replica()) {
+    ASSIGN_OR_RETURN(auto followed, source_.followed->Serve(name));
+    return Wrap(name, std::move(followed));
+  }
+  auto volume = source_.opened->Find(volume_name);
   if (absl::IsNotFound(volume.status())) {
     process::PassBaton();
-    ASSIGN_OR_RETURN(volume, volumes_.Look(volume_name));
+    ASSIGN_OR_RETURN(volume, source_.opened->Look(volume_name));
     ASSIGN_OR_RETURN(const bool holds_tables, HoldsTables(**volume));
     if (!holds_tables) return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
   }
   if (at == std::string::npos)
-    volume = volumes_.Serve(name, compute::MonotonicNow() + kOpenTimeout);
+    volume = source_.opened->Serve(name, compute::MonotonicNow() + kOpenTimeout);
   RETURN_IF_ERROR(volume.status());
   if (at == std::string::npos) return Wrap(name, *std::move(volume));
   ASSIGN_OR_RETURN(auto past, AsOfCommit(*volume, Lsn(lsn)));
   return std::make_shared<TableVolume>(std::move(past), environment_);
 }
 
-std::map<std::string, std::shared_ptr<TableVolume>> TableVolumes::Writable() {
-  std::map<std::string, std::shared_ptr<TableVolume>> writable;
-  for (const auto& [name, volume] : volumes_.All()) {
+std::map<std::string, std::shared_ptr<TableVolume>> TableVolumes::Opened() {
+  std::map<std::string, std::shared_ptr<TableVolume>> opened;
+  if (is_replica()) return opened;
+  for (const auto& [name, volume] : source_.opened->All()) {
     if (volume->page_size() != kTablePageBytes ||
-        volume->Status().mode != compute::VolumeMode::kReadWrite)
+        volume->Status().mode == compute::VolumeMode::kFenced)
       continue;
     // Whoever uses an unreadable one gets its error.
-    if (HoldsTables(*volume).value_or(true)) writable[name] = Wrap(name, volume);
+    if (HoldsTables(*volume).value_or(true)) opened[name] = Wrap(name, volume);
   }
-  return writable;
+  return opened;
 }
 
 void TableVolumes::Tidy() {

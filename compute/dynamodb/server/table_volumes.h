@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/dynamodb/host/table_volume.h"
+#include "compute/dynamodb/server/server.h"
 #include "compute/server/open_volumes.h"
 
 namespace hexad::dynamodb {
@@ -15,13 +16,19 @@ namespace hexad::dynamodb {
 // Thread-safe.
 class TableVolumes {
  public:
-  TableVolumes(compute::OpenVolumes& volumes, Environment& environment)
-      : volumes_(volumes), environment_(environment) {}
+  TableVolumes(VolumeSource source, Environment& environment)
+      : source_(source), environment_(environment) {}
+
+  bool is_replica() const { return source_.followed != nullptr; }
+  bool is_writer() const { return !is_replica() && !source_.opened->is_standby(); }
+
+  // The writer has a confirmed lease, unless it has no volume at all. May block briefly.
+  bool HoldsLease() const;
 
   // "shop" or "shop@LSN". It opens a volume for writing only if that holds tables. May block.
   absl::StatusOr<std::shared_ptr<TableVolume>> Find(const std::string& name);
-  // Those that are open and writable, whether or not a client has used them.
-  std::map<std::string, std::shared_ptr<TableVolume>> Writable();
+  // Those that are open for writing, whether or not a client has used them.
+  std::map<std::string, std::shared_ptr<TableVolume>> Opened();
   // Lets go of the idle ones, so that the compute may close them.
   void Tidy();
 
@@ -29,7 +36,7 @@ class TableVolumes {
   std::shared_ptr<TableVolume> Wrap(const std::string& name,
                                     std::shared_ptr<compute::Volume> volume);
 
-  compute::OpenVolumes& volumes_;
+  const VolumeSource source_;
   Environment& environment_;
   absl::Mutex mutex_;
   std::map<std::string, std::shared_ptr<TableVolume>> by_name_ ABSL_GUARDED_BY(mutex_);

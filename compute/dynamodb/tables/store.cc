@@ -37,6 +37,7 @@ std::vector<Pager::Change> FirstPages() {
 absl::StatusOr<std::string> Store::Run(
     absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request) {
   RETURN_IF_ERROR(pager_.CheckFormat());
+  consumed_.clear();
   auto result = request(*this);
   if (result.ok()) {
     pager_.Keep();

@@ -13,6 +13,14 @@
 
 namespace hexad::dynamodb {
 
+// Capacity units, by AWS's rules.
+struct Consumption {
+  std::string table;
+  std::string index;  // empty: the table itself
+  bool is_write = false;
+  double units = 0;
+};
+
 class Store {
  public:
   // The trees that every volume has.
@@ -33,6 +41,8 @@ class Store {
   Tree tree(PageId root) { return {pager_, root}; }
   uint64_t now_ms() const { return now_ms_; }
   uint32_t tag() const { return tag_; }
+  // By the present request.
+  std::vector<Consumption>& consumed() { return consumed_; }
 
   // Valid until the request ends, or saves or erases that table.
   absl::StatusOr<const Table*> FindTable(const std::string& name);
@@ -45,6 +55,7 @@ class Store {
   Pager pager_;
   const uint64_t now_ms_;
   const uint32_t tag_;
+  std::vector<Consumption> consumed_;
   std::map<std::string, Table> tables_;  // a cache of kTables
 };
 

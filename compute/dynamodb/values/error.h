@@ -33,6 +33,7 @@ std::string ErrorFields(const absl::Status& status);
 inline constexpr std::string_view kValidationError = "ValidationException";
 inline constexpr std::string_view kConditionError = "ConditionalCheckFailedException";
 inline constexpr std::string_view kNotFoundError = "ResourceNotFoundException";
+inline constexpr std::string_view kDeniedError = "AccessDeniedException";
 inline constexpr std::string_view kLimitError = "LimitExceededException";
 
 template <class... Parts>

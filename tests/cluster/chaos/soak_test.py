@@ -71,6 +71,9 @@ class Soak(ChaosTest):
     def test_redis(self):
         self.soak("redis", FAILOVERS)
 
+    def test_dynamodb(self):
+        self.soak("dynamodb", FAILOVERS, options=("--read-replica",))
+
     def test_shards(self):
         self.soak("shards", FAILOVERS)
 

@@ -13,9 +13,9 @@ os.environ.update(AWS_ACCESS_KEY_ID="dummy", AWS_SECRET_ACCESS_KEY="dummy", AWS_
                   AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)
 
 
-def sdk(url, service="dynamodb"):
+def sdk(url, service="dynamodb", **options):
     """With default settings."""
-    return boto3.Session().client(service, endpoint_url=url)
+    return boto3.Session().client(service, endpoint_url=url, **options)
 
 
 def key_schema(*names):

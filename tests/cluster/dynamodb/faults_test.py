@@ -1,12 +1,15 @@
 """hexad dynamodb with stock clients, through faults, clones and backtracks (docs/guides/dynamodb.md)."""
 import concurrent.futures
+import http.server
 import itertools
 import json
 import threading
+import urllib.parse
 
 from clients import RawClient, sdk, table
 from harness import FAILED, REFUSED, main, run
 from harness.case import ClusterTest, now
+from harness.metrics import scrape
 
 STREAM = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}}
 
@@ -31,6 +34,21 @@ class Consumer:
             self.ids += [int(record["dynamodb"]["Keys"]["id"]["N"]) for record in page["Records"]]
             if not page["Records"]:
                 return self.ids
+
+
+class DyingWriter(http.server.BaseHTTPRequestHandler):
+    """It answers the first request of a connection, and closes that after the second."""
+    protocol_version = "HTTP/1.1"
+    bodies = []
+
+    def do_OPTIONS(self):
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}")
+
+    def do_POST(self):
+        self.bodies.append(self.rfile.read(int(self.headers["Content-Length"])))
+        self.close_connection = len(self.bodies) == 2
+        if not self.close_connection:
+            self.do_OPTIONS()
 
 
 class Faults(ClusterTest):
@@ -81,6 +99,33 @@ class Faults(ClusterTest):
         self.hexad("down")
         self.hexad("up")
         self.assertEqual(self.ids(self.url), sorted(acknowledged))
+
+    def test_a_replica_reads_by_itself_and_forwards_the_rest(self):
+        self.serve("--replicas", "1")
+        replica = sdk(self.json("dynamodb", "shop")["other_urls"][0])
+        record = json.loads((self.directory / "cluster.json").read_text())
+        replica.put_item(TableName="orders", Item=key(1))
+        before = now()
+        replica.put_item(TableName="orders", Item=key(2))
+        self.assertEqual(replica.scan(TableName="orders", ConsistentRead=True)["Count"], 2)
+        self.wait_for("the replica", lambda: replica.scan(TableName="orders")["Count"] == 2)
+        self.assertIn("hexad_dynamodb_forwarded_total 3\n", scrape(record["replicas"][0]["metrics"]))
+        self.assertIn('units_total{index="",kind="write",table="orders",volume="shop"} 2\n',
+                      scrape(record["compute"]["metrics"]))
+        self.hexad("backtrack", "shop", "--to", before)
+        self.assertEqual(replica.scan(TableName="orders")["Count"], 1)
+        self.hexad("kill", "compute")
+        self.assertEqual(replica.get_item(TableName="orders", Key=key(1))["Item"], key(1))
+        self.check_that_no_write_is_forwarded_twice(RawClient(replica.meta.endpoint_url))
+
+    def check_that_no_write_is_forwarded_twice(self, replica):
+        self.addCleanup(replica.close)
+        self.hexad("kill", "endpoint")
+        writer = http.server.ThreadingHTTPServer(("127.0.0.1", urllib.parse.urlsplit(self.url).port), DyingWriter)
+        threading.Thread(target=self.enterContext(writer).serve_forever).start()
+        self.addCleanup(writer.shutdown)
+        errors = [replica.attempt("PutItem", TableName="orders", Item=key(number))[0] for number in range(2)]
+        self.assertEqual((errors, len(DyingWriter.bodies)), ([None, "InternalServerError"], 2))
 
     def check_time_travel(self):
         early, late = Consumer(self.url), Consumer(self.url)

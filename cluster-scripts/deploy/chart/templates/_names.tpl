@@ -13,6 +13,11 @@
 {{- end }}
 {{- if (.Values.clones).replicas }}{{ include "hexad.claim" (list $taken "volume clones") }}{{ end }}
 {{- if (.Values.jobs).secrets }}{{ include "hexad.claim" (list $taken "volume runner") }}{{ end }}
+{{- with (.Values.dynamodb).volumes }}
+{{- if has "main" . }}{{ fail "the volume name main is reserved; choose another one" }}{{ end }}
+{{- range append . "dynamodb" | uniq }}{{ include "hexad.claim" (list $taken (print "volume " .)) }}{{ end }}
+{{- include "hexad.claim" (list $taken "port 8000") }}
+{{- end }}
 {{- range .Values.servers }}
 {{- if regexMatch "^(main|node|admin|(n|compute)[0-9]*)$" .volume }}
 {{- fail (printf "the volume name %s is reserved; choose another one" .volume) }}

@@ -1,6 +1,7 @@
 {{/* The pod of a storage node and a compute. */}}
 {{- define "hexad.nodePod" }}
 {{- $name := .Release.Name }}
+{{- $tables := (.Values.dynamodb).volumes }}
 {{- $labels := include "hexad.labels" (list . "node") -}}
 metadata:
   labels: {{ include "hexad.podLabels" (list . "node") }}
@@ -15,6 +16,10 @@ spec:
     - {name: cluster, configMap: {name: {{ $name }}-cluster}}
     - {name: node-tls, secret: {secretName: {{ $name }}-node-tls, defaultMode: 0440}}
     - {name: compute-tls, secret: {secretName: {{ $name }}-compute-tls, defaultMode: 0440}}
+    {{- if $tables }}
+    - name: dynamodb
+      projected: {defaultMode: 0440, sources: [{secret: {name: {{ $name }}-dynamodb-tls}}, {secret: {name: {{ $name }}-dynamodb-keys}}]}
+    {{- end }}
   containers:
     - name: node
       {{- include "hexad.image" . | nindent 6 }}
@@ -60,8 +65,14 @@ spec:
           await_recovery
           { until [ -e /cluster/recovery ]; do sleep 2; done; kill 1; } &
           exec hexad-compute --id "compute$NUMBER" --standby --volume main --topology /cluster/topology.toml \
+            {{- if $tables }}
+            --volume {{ join "," $tables }} --dynamodb :8000 --dynamodb-keys /dynamodb/keys --dynamodb-tls /dynamodb \
+            {{- end }}
             --computes /cluster/computes --tls /tls --listen 0.0.0.0:7400 --metrics {{ include "hexad.metricsHost" . }}:9400
       volumeMounts:
         - {name: cluster, mountPath: /cluster}
         - {name: compute-tls, mountPath: /tls}
+        {{- if $tables }}
+        - {name: dynamodb, mountPath: /dynamodb}
+        {{- end }}
 {{- end }}

@@ -20,6 +20,7 @@ spec:
       volumes:
         - {name: admin-tls, secret: {secretName: {{ $name }}-admin-tls, defaultMode: 0440}}
         - {name: client, secret: {secretName: {{ $name }}-client, defaultMode: 0440}}
+        - {name: dynamodb, secret: {secretName: {{ $name }}-dynamodb-keys, defaultMode: 0440, optional: true}}
         - {name: home, emptyDir: {}}
         {{- include "hexad.jobVolumes" (list . "") | indent 8 }}
       containers:
@@ -40,16 +41,21 @@ spec:
               rm -r .hexad/admin .hexad/ca.key .hexad/*.tar
               ln -s /tls .hexad/admin
               ln -sf /client/ca.crt /client/password .hexad
+              ln -sf /dynamodb/keys .hexad/dynamodb.keys
               sed 's/[\\:]/\\&/g; s/^/*:*:*:postgres:/' /client/password >.hexad/pgpass
-              { until hexad up; do sleep 2; done; touch ready; sleep infinity; } & wait
+              { until hexad up{{ range (.Values.dynamodb).volumes }} && hexad dynamodb {{ . }} >/dev/null{{ end }}; do sleep 2; done; touch ready; sleep infinity; } & wait
             - admin
             - --hosts={{ join "," $hosts }}
             {{- range .Values.servers }}
             - --serve={{ .engine }}:{{ .volume }}:{{ int .port }}
             {{- end }}
+            {{- range (.Values.dynamodb).volumes }}
+            - --serve=dynamodb:{{ . }}
+            {{- end }}
           readinessProbe: {exec: {command: [test, -e, /admin/ready]}, periodSeconds: 5}
           volumeMounts:
             - {name: admin-tls, mountPath: /tls}
             - {name: client, mountPath: /client}
+            - {name: dynamodb, mountPath: /dynamodb}
             - {name: home, mountPath: /admin}
             {{- include "hexad.jobMounts" (list . "") | indent 12 }}

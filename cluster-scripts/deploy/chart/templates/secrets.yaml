@@ -31,6 +31,19 @@ data: {ca.crt: {{ b64enc $ca.Cert }}, password: {{ quote $password }}}
 {{- $servers = concat $servers (list (print $short "." $.Release.Namespace) (print $short "." $.Release.Namespace ".svc") $full (print "*." $full)) }}
 {{- end }}
 {{- $certificates := dict "node" (list "node.hexad") "compute" (list "compute.hexad") "writer" (list "mount.hexad") "admin" list "server" $servers }}
+{{- if (.Values.dynamodb).volumes }}
+{{- $short := print $name "-dynamodb" }}
+{{- $in := print $short "." .Release.Namespace }}
+{{- $nodes := print "*." (include "hexad.service" (list . "node")) }}
+{{- $_ := set $certificates "dynamodb" (list $short $in (print $in ".svc") (include "hexad.service" (list . "dynamodb")) $nodes) }}
+{{- $first := printf "admin %s write *\n" (randAlphaNum 40) | b64enc }}
+---
+# You may edit it. The computes reload it.
+apiVersion: v1
+kind: Secret
+metadata: {name: {{ $short }}-keys, labels: {{ $labels }}, annotations: {helm.sh/resource-policy: keep}}
+data: {keys: {{ dig "data" "keys" $first (lookup "v1" "Secret" .Release.Namespace (print $short "-keys")) | quote }}}
+{{- end }}
 {{- range $role, $names := $certificates }}
 {{- $issued := genSignedCert (print $role "." $name) nil $names 365 $ca }}
 ---

@@ -1,0 +1,38 @@
+// Counts the capacity that requests consume.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+
+#include "absl/synchronization/mutex.h"
+#include "compute/dynamodb/tables/store.h"
+#include "metrics/metrics_server.h"
+#include "quorum/base/instant.h"
+
+namespace hexad::dynamodb {
+
+// Thread-safe.
+class Traffic {
+ public:
+  explicit Traffic(metrics::MetricsServer& metrics);
+
+  void Count(const std::string& volume, std::span<const Consumption> consumed);
+
+ private:
+  struct Series {
+    prometheus::Counter* units = nullptr;
+    Instant used_at;
+  };
+  using SeriesKey =
+      std::tuple<std::string, std::string, std::string, bool>;  // volume, table, index, is_write
+
+  void DropUnused(Instant now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  prometheus::Family<prometheus::Counter>& family_;
+  absl::Mutex mutex_;
+  std::map<SeriesKey, Series> series_ ABSL_GUARDED_BY(mutex_);
+  Instant next_sweep_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace hexad::dynamodb

@@ -1,0 +1,81 @@
+#include "launcher/dynamodb/tables_status.h"
+
+#include <algorithm>
+#include <future>
+#include <iterator>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "control/base/paste.h"
+#include "launcher/dynamodb/addresses.h"
+
+namespace hexad::launcher {
+namespace {
+
+absl::StatusOr<nlohmann::json> ReadOverview(dynamodb::ApiAccess access, const std::string& address,
+                                            control::Millis timeout) {
+  access.addresses = {address};
+  const auto body =
+      dynamodb::ApiClient(std::move(access), "", {absl::FromChrono(timeout)}).CheckHealth();
+  if (!body.ok()) return body.status();
+  auto json = nlohmann::json::parse(*body, nullptr, /*allow_exceptions=*/false);
+  if (json.contains("volumes")) return json;
+  return absl::UnknownError("another program responds");
+}
+
+std::string ErrorOf(const nlohmann::json& json) {
+  return json.contains("error") && json["error"].is_string() ? json["error"].get<std::string>()
+                                                             : "";
+}
+
+control::TablesPicture DescribeTables(const std::string& volume, const std::string& url,
+                                      const nlohmann::json& json) {
+  control::TablesPicture tables{url, json.dump(), "unreadable"};
+  if (json.contains("tables")) {
+    tables.summary = json["tables"].dump() + (json["tables"] == 1 ? " table" : " tables");
+  } else {
+    tables.problems.push_back({"DynamoDB cannot read volume " + volume, ErrorOf(json),
+                               control::Command({"logs", kCompute})});
+  }
+  return tables;
+}
+
+}  // namespace
+
+control::Story DynamodbProblem(const ClusterRecord& record, const std::string& why) {
+  return {"DynamoDB fails its health check", why,
+          record.dynamodb.empty() ? absl::StrCat("check that the host has its newest bundle, that "
+                                                 "its compute was restarted, and that port ",
+                                                 record.deployment.dynamodb.port, " is open")
+                                  : control::Command({"up"})};
+}
+
+void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,
+                     control::ClusterPicture& picture) {
+  if (!ServesDynamodb(dir.record()) || picture.compute != ProcessState::kUp) return;
+  std::vector<control::Story>& problems = picture.dynamodb_problems;
+  const auto access = DynamodbAccessOf(dir);
+  if (!access.ok()) return problems.push_back(control::StoryOf(access.status()));
+  std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
+  for (const std::string& address : access->addresses)
+    overviews[address] = std::async(std::launch::async, ReadOverview, *access, address, timeout);
+  for (auto& [address, pending] : overviews) {
+    const auto overview = pending.get();
+    const std::string why(overview.status().message());
+    if (!why.empty())
+      problems.push_back(DynamodbProblem(
+          dir.record(), why.starts_with(address) ? why : absl::StrCat(address, ": ", why)));
+    for (control::VolumePicture& volume : picture.volumes) {
+      if (volume.tables || !overview.ok() || !overview->at("volumes").contains(volume.name))
+        continue;
+      volume.sql.clear();
+      volume.tables = DescribeTables(volume.name, access->Url(address, volume.name),
+                                     overview->at("volumes").at(volume.name));
+      std::ranges::copy(volume.tables->problems, std::back_inserter(problems));
+    }
+  }
+}
+
+}  // namespace hexad::launcher
