@@ -1,7 +1,11 @@
 """Clients of hexad dynamodb. They reach only the given URL, and never look for real credentials."""
+import contextlib
 import http.client
 import json
 import os
+import re
+import select
+import socket
 import urllib.parse
 
 import boto3
@@ -51,3 +55,27 @@ class RawClient:
         error, response = self.attempt(operation, **request)
         assert error is None, response
         return response
+
+
+def run_load(url, clients, operation, requests):
+    """Each client always has a request under way. Threads of RawClients mostly wait for each other instead."""
+    url = urllib.parse.urlsplit(url)
+    head = f"POST {url.path} HTTP/1.1\r\nHost: {url.netloc}\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
+    unsent = [f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode() for body in map(json.dumps, requests)][::-1]
+    with contextlib.ExitStack() as stack:
+        idle = [stack.enter_context(socket.create_connection((url.hostname, url.port))) for _ in range(clients)]
+        received = {}
+        while unsent or received:
+            while idle and unsent:
+                idle[-1].sendall(unsent.pop())
+                received[idle.pop()] = b""
+            ready = select.select(received, [], [], 60)[0]
+            assert ready, "no response for a minute"
+            for client in ready:
+                part = client.recv(1 << 16)
+                response = received[client] = received[client] + part
+                assert part and response.startswith(b"HTTP/1.1 200"), response
+                header = re.search(rb"Content-Length: (\d+).*?\r\n\r\n", response, re.S)
+                if header and len(response) == header.end() + int(header[1]):
+                    del received[client]
+                    idle.append(client)

@@ -1,13 +1,11 @@
 """What requests cost in log and page reads, with 16 clients and items of 200 bytes."""
 import collections
-import concurrent.futures
-import contextlib
 import json
 import random
 import string
 import time
 
-from clients import RawClient, key_schema, table
+from clients import key_schema, run_load, table
 from harness import main
 from harness.case import ClusterTest
 from harness.metrics import scrape
@@ -45,14 +43,8 @@ class Counters(ClusterTest):
 
     def cost(self, operation, *requests):
         """Per request."""
-        def send(share):
-            with contextlib.closing(RawClient(self.url)) as client:
-                for request in requests[share::CLIENTS]:
-                    client.call(operation, **request)
-
         before = self.counters()
-        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
-            list(pool.map(send, range(CLIENTS)))
+        run_load(self.url, CLIENTS, operation, requests)
         return {name: (value - before[name]) / len(requests) for name, value in self.counters().items()}
 
     def check(self, what, value, low, high):
