@@ -15,6 +15,7 @@ using compute::UserError;
 
 constexpr size_t kMaxWritesPerCommit = 64;
 constexpr size_t kMaxCommitBytes = size_t{4} << 20;  // of pages; the last write may exceed it
+constexpr size_t kMaxSharedBytes = size_t{4} << 20;
 constexpr int kDryRunsAfterMiss = 256;
 constexpr Duration kLeaseTimeout = Duration::Seconds(5);
 
@@ -53,14 +54,28 @@ void TableVolume::Confirm(uint64_t lineage, const Replies& replies) {
   lease->Confirm(kLeaseTimeout, InTask(finish));
 }
 
+// Returns nothing if what it had is of another snapshot.
+Store::Loaded TableVolume::ExchangeLoaded(Lsn read_point, Store::Loaded loaded) {
+  const absl::MutexLock lock(&mutex_);
+  std::swap(loaded, loaded_);
+  if (std::exchange(loaded_at_, read_point) != read_point) return {};
+  return loaded;
+}
+
 void TableVolume::Read(const Plan& plan, Done done) {
   const auto snapshot = database_->Begin(SnapshotKind::kDurable);
   if (!snapshot.ok()) return done(AsUserError(UserError::kRetry, snapshot.status()));
   SnapshotPages pages(*database_, *snapshot);
   Store store(pages, environment_.WallClockMs(), 0);
+  Store::Loaded loaded = ExchangeLoaded(snapshot->read_point, {});
+  store.SwapLoaded(loaded);
   const auto replies = std::make_shared<std::vector<Reply>>();
   replies->push_back({std::move(done), store.Run(plan)});
   INVARIANT(store.pager().edited_bytes() == 0);
+  if (store.pager().loaded_bytes() <= kMaxSharedBytes) {
+    store.SwapLoaded(loaded);
+    ExchangeLoaded(snapshot->read_point, std::move(loaded));
+  }
   if (database_->is_replica()) return Deliver(replies, database_->Admit(*snapshot));
   Confirm(snapshot->lineage, replies);
 }

@@ -66,6 +66,7 @@ class TableVolume : public std::enable_shared_from_this<TableVolume> {
   static void Deliver(const Replies& replies, const absl::Status& fate);
   Continuation InTask(Continuation next);
   void Confirm(uint64_t lineage, const Replies& replies);
+  Store::Loaded ExchangeLoaded(Lsn read_point, Store::Loaded loaded);
   void NoteMisses(size_t misses);
   std::optional<QueuedWrite> Pop(std::optional<bool> frees_space);
   void RunBatch();
@@ -76,6 +77,9 @@ class TableVolume : public std::enable_shared_from_this<TableVolume> {
   std::atomic<int> dry_runs_left_ = 0;  // since the last cache miss
 
   absl::Mutex mutex_;
+  // By earlier reads. No LSN is used twice, so it identifies the pages.
+  Lsn loaded_at_ ABSL_GUARDED_BY(mutex_);
+  Store::Loaded loaded_ ABSL_GUARDED_BY(mutex_);
   std::deque<QueuedWrite> queue_ ABSL_GUARDED_BY(mutex_);
   // Drain is posted or runs. Always so while the queue has a write.
   bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;

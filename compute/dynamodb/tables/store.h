@@ -37,6 +37,16 @@ class Store {
   // Runs one request. If it fails, it has changed nothing.
   absl::StatusOr<std::string> Run(absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request);
 
+  // What reads of one snapshot can pass on to each other.
+  struct Loaded {
+    std::map<PageId, std::string> pages;
+    std::map<std::string, Table> tables;
+  };
+  void SwapLoaded(Loaded& other) {
+    pager_.SwapLoaded(other.pages);
+    tables_.swap(other.tables);
+  }
+
   Pager& pager() { return pager_; }
   Tree tree(PageId root) { return {pager_, root}; }
   uint64_t now_ms() const { return now_ms_; }

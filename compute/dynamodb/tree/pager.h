@@ -60,6 +60,8 @@ class Pager {
   // REQUIRES: the last request has ended.
   std::vector<Change> TakeChanges();
 
+  // REQUIRES: they are of this snapshot, and nothing is edited.
+  void SwapLoaded(std::map<PageId, std::string>& pages) { pages_.swap(pages); }
   size_t loaded_bytes() const { return pages_.size() * kTablePageBytes; }
   size_t edited_bytes() const { return before_.size() * kTablePageBytes; }
 
