@@ -22,7 +22,7 @@ struct KeyRange {
   bool keys_only = false;
   size_t read_ahead = 4;  // leaves in the first call; it doubles up to kMaxReadAhead
 
-  static constexpr size_t kMaxReadAhead = 64;
+  static constexpr size_t kMaxReadAhead = 128;
   static KeyRange WithPrefix(std::string_view prefix);
   bool Contains(std::string_view key) const { return key >= from && (to.empty() || key < to); }
   // Leaves what follows `key` in the range's direction. REQUIRES: Contains(key), which is not empty.
