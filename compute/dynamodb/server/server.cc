@@ -1,11 +1,15 @@
 #include "compute/dynamodb/server/server.h"
 
+#include <sched.h>
 #include <spdlog/spdlog.h>
 
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <cstdint>
+#include <cstring>
 #include <functional>
+#include <future>
 #include <optional>
 #include <utility>
 
@@ -22,6 +26,15 @@ namespace {
 
 // So many requests can wait for pages or for the writer at once.
 constexpr int kServerThreads = 128;
+
+// A thread with this policy does not preempt the one that wakes it, so on busy cores it finds several
+// requests at once. New threads inherit it.
+std::unique_ptr<compute::Runners> StartBatchThreads() {
+  const sched_param none{};
+  if (sched_setscheduler(0, SCHED_BATCH, &none) != 0)
+    spdlog::info("DynamoDB runs without SCHED_BATCH: {}", std::strerror(errno));
+  return std::make_unique<compute::Runners>(kServerThreads);
+}
 
 absl::StatusOr<std::vector<std::string>> WriterCandidates(const ServerOptions& options) {
   if (!options.writers.empty()) return options.writers;
@@ -48,7 +61,7 @@ class AsioServer final : public Server, private Environment {
         service_(
             {volumes_, *this, authenticator_, forwarder_, [this] { return listener_.CheckTls(); }},
             metrics),
-        listener_(runners_.io(), std::bind_front(&Service::Handle, &service_),
+        listener_(runners_->io(), std::bind_front(&Service::Handle, &service_),
                   compute::RandomNumber()) {}
 
   ~AsioServer() override {
@@ -56,7 +69,7 @@ class AsioServer final : public Server, private Environment {
     service_.StopRetrying();
     forwarder_.Stop();
     listener_.Stop();
-    runners_.Join();
+    runners_->Join();
   }
 
   absl::Status Serve(const ServerOptions& options) {
@@ -72,9 +85,9 @@ class AsioServer final : public Server, private Environment {
 
  private:
   void Post(Duration delay, std::function<void()> task) override {
-    if (delay == Duration()) return asio::post(runners_.io(), std::move(task));
+    if (delay == Duration()) return asio::post(runners_->io(), std::move(task));
     const auto timer = std::make_shared<asio::steady_timer>(
-        runners_.io(), std::chrono::milliseconds(delay.millis()));
+        runners_->io(), std::chrono::milliseconds(delay.millis()));
     timer->async_wait(
         [timer, task = std::move(task)](const asio::error_code& /*never*/) { task(); });
   }
@@ -87,7 +100,8 @@ class AsioServer final : public Server, private Environment {
 
   std::atomic<uint32_t> tag_ = static_cast<uint32_t>(compute::RandomNumber());
   prometheus::Counter& page_waits_;
-  compute::Runners runners_{kServerThreads};
+  const std::unique_ptr<compute::Runners> runners_ =
+      std::async(std::launch::async, StartBatchThreads).get();
   TableVolumes volumes_;
   Authenticator authenticator_;
   Forwarder forwarder_;
