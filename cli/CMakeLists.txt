@@ -1,10 +1,10 @@
 # The hexad command.
 hexad_library(hexad_cli
               DIRECTORIES . verbs verify bench bench/sweep demo console console/sessions console/volumes hosts jobs
-                          replicas backup mirror status syntax faults chaos servers branches
+                          replicas backup mirror status syntax faults chaos servers branches dynamodb
               SOURCES sqlite/file_server.cc sqlite/read_lease.cc
               LINK hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11 PkgConfig::libpq
-                   PkgConfig::mariadb civetweb::civetweb absl::str_format
+                   PkgConfig::mariadb civetweb::civetweb absl::str_format ZLIB::ZLIB
               OWN_NAMES Round)
 
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -181,7 +181,9 @@ Json ServerProblemsJson(const control::ServerStatus& status) {
 
 Json TablesJson(const control::TablesPicture& tables) {
   Json json = Json::parse(tables.description);
-  if (json.is_object()) json["url"] = tables.url;
+  if (!json.is_object()) return nullptr;
+  json.erase("hot_keys");  // a status is often shared, and keys are users' data
+  json["url"] = tables.url;
   return json;
 }
 

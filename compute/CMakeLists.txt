@@ -36,7 +36,8 @@ hexad_library(hexad_compute_server DIRECTORIES server LINK hexad_compute_host he
 
 # DynamoDB's API: ring 0, its commits on a volume, signatures and clients, HTTP, and the server.
 hexad_library(hexad_dynamodb_core
-              DIRECTORIES dynamodb/values dynamodb/tree dynamodb/expressions dynamodb/tables dynamodb/api
+              DIRECTORIES dynamodb/values dynamodb/tree dynamodb/expressions dynamodb/tables dynamodb/traffic
+                          dynamodb/api dynamodb/api/backups dynamodb/api/partiql dynamodb/api/regions
               LINK hexad_quorum absl::str_format absl::civil_time absl::time simdjson::simdjson OpenSSL::Crypto)
 hexad_library(hexad_dynamodb_host DIRECTORIES dynamodb/host LINK hexad_dynamodb_core hexad_compute_pages)
 hexad_library(hexad_dynamodb_wire DIRECTORIES dynamodb/wire LINK hexad_dynamodb_core hexad_process PkgConfig::curl)

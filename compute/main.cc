@@ -216,9 +216,8 @@ absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, Replic
                       [&volumes](const std::string& name) { return volumes.Serve(name); });
 }
 
-absl::StatusOr<std::unique_ptr<dynamodb::Server>> StartDynamodb(const Flags& flags,
-                                                                dynamodb::VolumeSource volumes,
-                                                                metrics::MetricsServer& metrics) {
+absl::StatusOr<std::unique_ptr<dynamodb::Server>> StartDynamodb(
+    const Flags& flags, const dynamodb::VolumeSource& volumes, metrics::MetricsServer& metrics) {
   dynamodb::ServerOptions options = flags.dynamodb;
   options.computes_file = flags.computes;
   if (options.address.starts_with(':'))
@@ -255,7 +254,7 @@ int RunReplica(const Flags& flags, const sigset_t& signals, const topology::Topo
                           Duration::Millis(flags.max_lag_ms), AzId(flags.az)});
   const auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
-  const auto tables = StartDynamodb(flags, {.followed = &volumes}, metrics_server);
+  const auto tables = StartDynamodb(flags, {.nodes = *nodes, .followed = &volumes}, metrics_server);
   if (!tables.ok()) return Fail(tables.status());
   metrics_server.OnScrape([&volumes] { return volumes.Metrics(); });
   spdlog::info("{} is a read replica, metrics on port {}", flags.id, metrics_server.port());
@@ -307,7 +306,7 @@ int Run(const Flags& flags, const sigset_t& signals) {
   auto repair = StartRepair(flags, *nodes, **metrics_server);
   auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
-  auto tables = StartDynamodb(flags, {.opened = &volumes}, **metrics_server);
+  auto tables = StartDynamodb(flags, {.nodes = *nodes, .opened = &volumes}, **metrics_server);
   if (!tables.ok()) return Fail(tables.status());
   const absl::Status started = flags.standby ? absl::OkStatus() : volumes.StartAll(flags.volumes);
   if (!started.ok()) return Fail(started);

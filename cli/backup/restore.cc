@@ -16,6 +16,7 @@
 #include "control/base/explain.h"
 #include "control/jobs/job_codec.h"
 #include "control/time_travel.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
@@ -182,6 +183,7 @@ class RestoreCommandRun {
     if (control::HoldsFiles(launcher_.cluster(), name_).value_or(false)) {
       return control::Command({"mount", name_, "DIR"});
     }
+    if (launcher::HoldsTables(launcher_, name_)) return control::Command({"dynamodb", name_});
     return control::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
   }
 

@@ -13,6 +13,7 @@
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/servers/servers.h"
 #include "launcher/servers/shards/shard_group.h"
 #include "process/status_macros.h"

@@ -201,6 +201,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
       {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
       {"fourth", course.fourth},
       {"repair", RepairJson(cluster)},
+      {"hot_keys", seen == nullptr ? Json::array() : HotKeysOf(*seen)},
       {"services", seen == nullptr ? Json::array()
                                    : ServiceRows(*seen, cluster.jobs, cluster.dynamodb_problems)},
       {"repaired", RepairedJson(cluster, seen)},

@@ -85,6 +85,9 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"mariadb"},
     {"mysql"},
     {"redis"},
+    {"dynamodb import"},
+    {"dynamodb top"},
+    {"dynamodb replicate"},
     {"dynamodb"},
     {"serve", OnHosts::kOffline},  // its form for hosts ignores the directory
     {"runner", OnHosts::kOffline},

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -65,16 +66,14 @@ class JobDescriber {
     } else {
       DescribeCurrent(*report);
     }
-    text_.summary = absl::StrCat(is_backup() ? "Backup of " : "Mirror of ", job_.id.volume, ": ",
-                                 absl::StrJoin(parts_, ", "));
+    text_.summary = absl::StrCat(job_.id.text(), ": ", absl::StrJoin(parts_, ", "));
+    text_.summary[0] = absl::ascii_toupper(text_.summary[0]);
     return std::move(text_);
   }
 
  private:
   bool is_backup() const { return job_.id.kind == JobKind::kBackup; }
-  std::string StopCommand() const {
-    return Command({NameOf(job_.id.kind), "stop", job_.id.volume});
-  }
+  std::string StopCommand() const { return Command(job_.id.StopWords()); }
 
   std::string LogCommand(const JobReport& report) const {
     if (report.runner == control::kLocalRunner) return Command({"logs", launcher::kRunner});
@@ -137,7 +136,9 @@ class JobDescriber {
       Fail("stalled", {absl::StrCat(name_, " is ", SpanText(*report.lag()), " behind"),
                        WithConsequence(why), LogCommand(report)});
     }
-    is_backup() ? DescribeBackup(report) : DescribeMirror(report);
+    if (is_backup()) DescribeBackup(report);
+    if (job_.spec->mirror() != nullptr) DescribeMirror(report);
+    if (job_.spec->replication() != nullptr) DescribeReplication(report);
     if (report.runner != control::kLocalRunner) parts_.push_back("on " + report.runner);
   }
 
@@ -207,6 +208,13 @@ class JobDescriber {
     }
   }
 
+  void DescribeReplication(const JobReport& report) {
+    const std::vector<control::TableRegion>& regions = job_.spec->replication()->regions;
+    const auto label = [](std::string* out, const control::TableRegion& one) { *out += one.label; };
+    parts_.push_back("from " + absl::StrJoin(regions.begin() + 1, regions.end(), " and ", label));
+    AddLag(report, "copying");
+  }
+
   void DescribeMirror(const JobReport& report) {
     const control::MirrorReport& mirror = report.mirror;
     if (!mirror.role.has_value()) return;
@@ -262,6 +270,7 @@ Json JobJson(const JobStatus& job, const JobsPicture& jobs) {
                {"reported_us", TimeOrNull(report.reported_at)},
                {"lag_ms", is_current && report.lag() ? Json(report.lag()->millis()) : Json()},
                {"lsn", report.position ? Json(report.position->lsn.value()) : Json()}};
+  if (job.id.kind == JobKind::kReplication) return json;
   if (job.id.kind == JobKind::kMirror) {
     json["role"] = report.mirror.role ? Json(NameOf(*report.mirror.role)) : Json();
     json["term"] = report.mirror.role ? Json(report.mirror.term) : Json();

@@ -34,8 +34,9 @@ absl::Status RunRunner(const Session& session, const RunnerArguments& arguments)
 
 void AddRunner(CLI::App& app, Session& session) {
   constexpr char kGroup[] = "On a host, without a cluster directory";
-  CLI::App* verb = app.add_subcommand(launcher::kRunnerAlias,
-                                      "Run the cluster's backups and mirrors in the foreground");
+  CLI::App* verb =
+      app.add_subcommand(launcher::kRunnerAlias,
+                         "Run the cluster's backups, mirrors and replication in the foreground");
   auto arguments = std::make_shared<RunnerArguments>();
   launcher::RunnerOptions& host = arguments->host;
   verb->add_flag("--detached", arguments->detached, "Used by the commands that start it")

@@ -37,7 +37,8 @@ std::set<std::string> LogHolders(const control::VolumePicture& volume,
                                  const control::ClusterPicture& cluster) {
   std::set<std::string> holders = LaggingNodes(volume);
   for (const control::JobStatus& job : cluster.jobs.all) {
-    if (job.spec.ok() && job.id.volume == volume.name) holders.insert(control::NameOf(job.id.kind));
+    if (job.spec.ok() && job.spec->replication() == nullptr && job.id.volume == volume.name)
+      holders.insert(control::NameOf(job.id.kind));
   }
   return holders;
 }

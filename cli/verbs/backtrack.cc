@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "cli/dynamodb/remove_region.h"
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/servers/groups.h"
@@ -124,6 +125,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.volume));
+  WarnOfUnpairing(*launcher, options.volume);
   if (options.dry_run) return RunDry(session, *view, options, *target);
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.

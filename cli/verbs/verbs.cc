@@ -2,10 +2,10 @@
 
 #include "cli/backup/commands.h"
 #include "cli/chaos/command.h"
+#include "cli/dynamodb/commands.h"
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/commands.h"
-#include "cli/servers/dynamodb.h"
 #include "cli/verbs/inner_verb.h"
 
 namespace hexad::cli {

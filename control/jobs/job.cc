@@ -15,7 +15,10 @@ constexpr Duration kReportStaleAfter = Duration::Seconds(15);
 
 }  // namespace
 
-const char* NameOf(JobKind kind) { return kind == JobKind::kBackup ? "backup" : "mirror"; }
+const char* NameOf(JobKind kind) {
+  static constexpr std::array kNames = {"backup", "mirror", "replication"};
+  return kNames.at(static_cast<size_t>(kind));
+}
 
 const char* NameOf(JobPhase phase) {
   static constexpr std::array kNames = {"starting", "running", "failing",
@@ -24,6 +27,11 @@ const char* NameOf(JobPhase phase) {
 }
 
 std::string JobId::text() const { return absl::StrCat(NameOf(kind), " of ", volume); }
+
+std::vector<std::string> JobId::StopWords() const {
+  if (kind == JobKind::kReplication) return {"dynamodb", "replicate", "--stop", "--volume", volume};
+  return {NameOf(kind), "stop", volume};
+}
 
 const char* NameOf(Verification verification) {
   constexpr std::array<const char*, 3> kNames = {"full", "sample", "off"};

@@ -1,4 +1,4 @@
-// A job is a backup or a mirror that should run. Its spec is a register that commands write, and its
+// A job is a backup, a mirror or global tables. Its spec is a register that commands write, and its
 // report is a register that the runner writes (docs/guides/databases.md). Both need cluster level 2.
 // Every client of the cluster can read them, so they hold no secrets.
 #pragma once
@@ -17,15 +17,16 @@
 
 namespace hexad::control {
 
-enum class JobKind : uint8_t { kBackup, kMirror };
-const char* NameOf(JobKind kind);  // "backup", "mirror"
+enum class JobKind : uint8_t { kBackup, kMirror, kReplication };
+const char* NameOf(JobKind kind);  // "backup", "mirror", "replication"
 
 // A volume has at most one job of each kind.
 struct JobId {
   JobKind kind = JobKind::kBackup;
   std::string volume = {};
 
-  std::string text() const;  // "backup of pg"
+  std::string text() const;                    // "backup of pg"
+  std::vector<std::string> StopWords() const;  // of the command that removes it
   friend auto operator<=>(const JobId&, const JobId&) = default;
 };
 
@@ -77,19 +78,37 @@ struct MirrorSpec {
   bool operator==(const MirrorSpec&) const = default;
 };
 
+// A cluster that has some of a volume's global tables.
+struct TableRegion {
+  std::string label = {};                   // the same in every cluster
+  std::string path = {};                    // its directory, on the machine that registered the job
+  std::vector<std::string> addresses = {};  // of DynamoDB
+  bool has_keys = false;                    // and TLS
+
+  bool operator==(const TableRegion&) const = default;
+};
+
+// The tables themselves say which regions they have. It needs cluster level 3.
+struct ReplicationSpec {
+  std::vector<TableRegion> regions = {};  // this cluster first
+
+  bool operator==(const ReplicationSpec&) const = default;
+};
+
 struct JobSpec {
   std::string volume = {};
   TimelineId timeline = {};  // of this cluster's volume: the job ends if the name is reused
-  std::variant<BackupSpec, MirrorSpec> work = {};
+  std::variant<BackupSpec, MirrorSpec, ReplicationSpec> work = {};  // in the order of JobKind
   // Set by JobRegisters::Write: random, and never 0. A change restarts the job.
   uint64_t revision = 0;
   // Set by launcher::JobCluster: identifies a local cluster's directory, so that a copy of the
   // directory does not run the job. Empty for any other cluster.
   std::string home = {};
 
-  JobId id() const { return {backup() != nullptr ? JobKind::kBackup : JobKind::kMirror, volume}; }
+  JobId id() const { return {static_cast<JobKind>(work.index()), volume}; }
   const BackupSpec* backup() const { return std::get_if<BackupSpec>(&work); }
   const MirrorSpec* mirror() const { return std::get_if<MirrorSpec>(&work); }
+  const ReplicationSpec* replication() const { return std::get_if<ReplicationSpec>(&work); }
   bool operator==(const JobSpec&) const = default;
 };
 

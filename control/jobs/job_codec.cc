@@ -122,6 +122,20 @@ void WorkFields(JsonValue json, MirrorSpec& spec) {
   ListOf(peer_fields)(peers, spec.peers);
 }
 
+void TableRegionFields(JsonValue json, TableRegion& region) {
+  json.Field("label", region.label, JobName);
+  json.Field("path", region.path, JobPath);
+  json.Field("addresses", region.addresses, ListOf(JobPath));
+  json.Field("has_keys", region.has_keys);
+  json.Require(!region.addresses.empty(), "a region has no address");
+}
+
+void WorkFields(JsonValue json, ReplicationSpec& spec) {
+  const JsonValue regions = json.At("regions");
+  regions.Require(regions.IsArray(2, MirrorSpec::kMaxPeers), "its list of regions is invalid");
+  ListOf(TableRegionFields)(regions, spec.regions);
+}
+
 void JobSpecFields(JsonValue json, JobSpec& spec) {
   const JsonValue timeline = json.Field("timeline", spec.timeline, Unsigned());
   const JsonValue revision = json.Field("revision", spec.revision, Unsigned());
@@ -205,7 +219,8 @@ std::string EncodeJobSpec(const JobSpec& spec) { return WriteJson(spec, JobSpecF
 
 absl::StatusOr<JobSpec> DecodeJobSpec(const JobId& id, std::string_view value) {
   JobSpec spec{.volume = id.volume};
-  if (id.kind != JobKind::kBackup) spec.work = MirrorSpec();
+  if (id.kind == JobKind::kMirror) spec.work = MirrorSpec();
+  if (id.kind == JobKind::kReplication) spec.work = ReplicationSpec();
   return DecodeJobJson("the spec of the " + id.text(), value, spec, JobSpecFields);
 }
 

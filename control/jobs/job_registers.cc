@@ -26,7 +26,7 @@ std::string ReportKey(const JobId& id) { return SpecKey(id) + "/report"; }
 std::optional<JobId> JobOfKey(const std::string& key) {
   const std::vector<std::string> parts = absl::StrSplit(key, '/');
   if (parts.size() < 3 || !quorum::CheckVolumeName(parts[2]).ok()) return std::nullopt;
-  for (const JobKind kind : {JobKind::kBackup, JobKind::kMirror}) {
+  for (const JobKind kind : {JobKind::kBackup, JobKind::kMirror, JobKind::kReplication}) {
     JobId id{kind, parts[2]};
     if (key == SpecKey(id) || key == ReportKey(id)) return id;
   }

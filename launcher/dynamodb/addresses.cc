@@ -45,6 +45,14 @@ absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir) {
   return access;
 }
 
+absl::StatusOr<dynamodb::ApiAccess> LiveDynamodbAccessOf(const ClusterDir& dir) {
+  if (dir.record().dynamodb.empty() || dir.StateOf(kEndpoint) != ProcessState::kDown)
+    return DynamodbAccessOf(dir);
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {"DynamoDB's endpoint in " + dir.shown() + " is down", "",
+                          control::Command({"up", "--dir", dir.shown()})});
+}
+
 std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& process) {
   const auto found = std::ranges::find(record.dynamodb, process, &ListenerRecord::process);
   return found == record.dynamodb.end() ? "" : found->address;

@@ -17,6 +17,8 @@ bool ServesDynamodb(const ClusterRecord& record);
 // The id and secret of a key that may write every volume.
 absl::StatusOr<std::pair<std::string, std::string>> AdminAccessKey(const ClusterDir& dir);
 absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir);
+// Fails if a local cluster's endpoint is down, because another cluster may have its port.
+absl::StatusOr<dynamodb::ApiAccess> LiveDynamodbAccessOf(const ClusterDir& dir);
 
 // Of a local compute or replica, or of kEndpoint, which leads to the writer. Empty if there is none.
 std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& process);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "compute/dynamodb/api/site.h"
 #include "compute/dynamodb/tables/store.h"
 #include "control/admin_client.h"
 #include "control/upgrade.h"
@@ -69,8 +70,15 @@ absl::Status RestartComputes(Launcher& launcher) {
 
 }  // namespace
 
+bool HoldsTables(const Launcher& launcher, const std::string& volume) {
+  return HasTables(launcher, volume).value_or(false);
+}
+
 absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume) {
   RETURN_IF_ERROR(CheckVolumeName(volume));
+  if (volume.starts_with(dynamodb::kBackupPrefix))
+    return control::Refused({"the name " + volume + " is reserved for a backup", "",
+                             control::Command({"clone", volume, "NAME"})});
   ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   if (launcher.WriterState() != ProcessState::kUp) {
     return control::Failed(

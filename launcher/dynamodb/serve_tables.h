@@ -8,6 +8,9 @@
 
 namespace hexad::launcher {
 
+// For advice: also false if the volume cannot be read.
+bool HoldsTables(const Launcher& launcher, const std::string& volume);
+
 // Returns the volume's URL, once a read through it has succeeded. It can be repeated after any failure.
 absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume);
 

@@ -31,13 +31,23 @@ std::string ErrorOf(const nlohmann::json& json) {
 }
 
 control::TablesPicture DescribeTables(const std::string& volume, const std::string& url,
-                                      const nlohmann::json& json) {
+                                      const nlohmann::json& json,
+                                      const control::JobsPicture& jobs) {
   control::TablesPicture tables{url, json.dump(), "unreadable"};
   if (json.contains("tables")) {
     tables.summary = json["tables"].dump() + (json["tables"] == 1 ? " table" : " tables");
+    if (json.contains("throttle") && json["throttle"] == true) tables.summary += ", throttled";
   } else {
     tables.problems.push_back({"DynamoDB cannot read volume " + volume, ErrorOf(json),
                                control::Command({"logs", kCompute})});
+  }
+  const bool has_job =
+      !jobs.error.empty() ||
+      std::ranges::count(jobs.all, control::JobId{control::JobKind::kReplication, volume},
+                         &control::JobStatus::id) > 0;
+  if (!has_job && json.contains("global_tables") && json["global_tables"] != 0) {
+    tables.problems.push_back({"no job replicates the global tables of " + volume,
+                               "their pairing was interrupted", "repeat its command"});
   }
   return tables;
 }
@@ -56,7 +66,7 @@ void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,
                      control::ClusterPicture& picture) {
   if (!ServesDynamodb(dir.record()) || picture.compute != ProcessState::kUp) return;
   std::vector<control::Story>& problems = picture.dynamodb_problems;
-  const auto access = DynamodbAccessOf(dir);
+  const auto access = LiveDynamodbAccessOf(dir);
   if (!access.ok()) return problems.push_back(control::StoryOf(access.status()));
   std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
   for (const std::string& address : access->addresses)
@@ -72,7 +82,7 @@ void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,
         continue;
       volume.sql.clear();
       volume.tables = DescribeTables(volume.name, access->Url(address, volume.name),
-                                     overview->at("volumes").at(volume.name));
+                                     overview->at("volumes").at(volume.name), picture.jobs);
       std::ranges::copy(volume.tables->problems, std::back_inserter(problems));
     }
   }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
 #include "control/base/host_commands.h"
+#include "launcher/dynamodb/addresses.h"
 
 namespace hexad::launcher {
 namespace {
@@ -28,7 +29,23 @@ std::string PeerCertificateDirectory(const control::JobSpec& spec, const control
                                 : peer.tls_dir;
 }
 
+std::string RegionDirectory(const control::JobSpec& spec, const control::TableRegion& region) {
+  return absl::StrCat("replication-", spec.volume, "/", region.label);
+}
+
+std::vector<HostFile> RegionFilesOf(const control::JobSpec& spec) {
+  std::vector<HostFile> files;
+  for (const control::TableRegion& region : spec.replication()->regions) {
+    if (!region.has_keys) continue;
+    for (const char* name : {kDynamodbKeysFile, "ca.crt"})
+      files.push_back({absl::StrCat(region.path, "/", name),
+                       absl::StrCat(RegionDirectory(spec, region), "/", name)});
+  }
+  return files;
+}
+
 std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
+  if (spec.replication() != nullptr) return RegionFilesOf(spec);
   std::vector<HostFile> files;
   if (const control::BackupSpec* backup = spec.backup()) {
     const backup::ArchiveLocation& at = backup->location;
@@ -81,6 +98,11 @@ control::JobSpec WithHostFiles(control::JobSpec spec, const std::string& directo
     if (!at.config_file.empty()) at.config_file = own + "/config";
     at.sts_endpoint.clear();  // it gets the host's token, so only the host's own files may name it
     if (!at.ca_bundle.empty()) at.ca_bundle = own + "/ca.crt";
+    return spec;
+  }
+  if (auto* replication = std::get_if<control::ReplicationSpec>(&spec.work)) {
+    for (control::TableRegion& region : replication->regions)
+      region.path = absl::StrCat(directory, "/", RegionDirectory(spec, region));
     return spec;
   }
   for (control::Peer& peer : std::get<control::MirrorSpec>(spec.work).peers) {

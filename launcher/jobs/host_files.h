@@ -3,6 +3,7 @@
 //
 //   backup-VOLUME/        key, credentials, config, ca.crt
 //   mirror-VOLUME/LABEL/  topology.toml, ca.crt, tls.crt, tls.key
+//   replication-VOLUME/LABEL/  dynamodb.keys, ca.crt
 #pragma once
 
 #include <string>

@@ -172,13 +172,14 @@ absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
   if (!is_local() || spec.home.empty()) return absl::OkStatus();
   const auto home = IdentityOfDirectory(dir_->folder());
   if (!home.ok() || *home == spec.home) return home.status();
+  std::vector<std::string> stop = spec.id().StopWords();
+  stop.insert(stop.end(), {"--dir", dir_->shown()});
   return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("the ", spec.id().text(), " belongs to another directory"),
        absl::StrCat(dir_->shown(), " is a copy, and must not touch the original's ",
                     spec.backup() != nullptr ? "series" : "peers"),
-       "remove the job from the copy: " + control::Command({NameOf(spec.id().kind), "stop",
-                                                            spec.volume, "--dir", dir_->shown()})});
+       "remove the job from the copy: " + control::Command(stop)});
 }
 
 absl::StatusOr<JobSpec> JobCluster::Read(const JobId& id) const {

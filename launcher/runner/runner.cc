@@ -194,8 +194,10 @@ class Runner {
     RunnerLog(id.text() + ": starting");
     const JobSpec spec =
         cluster_->is_local() ? *slot.spec : WithHostFiles(*slot.spec, options_.files_dir);
-    slot.job = spec.backup() != nullptr ? StartBackupJob(*cluster_, spec, first, options_.state_dir)
-                                        : StartMirrorJob(*cluster_, spec, first);
+    if (spec.backup() != nullptr)
+      slot.job = StartBackupJob(*cluster_, spec, first, options_.state_dir);
+    if (spec.mirror() != nullptr) slot.job = StartMirrorJob(*cluster_, spec, first);
+    if (spec.replication() != nullptr) slot.job = StartReplicationJob(*cluster_, spec, first);
   }
 
   void StoreIfDue(const JobId& id, JobSlot& slot, const JobReport& report) {

@@ -69,6 +69,9 @@ class RunningJob {
 std::unique_ptr<RunningJob> StartBackupJob(const JobCluster& cluster, const control::JobSpec& spec,
                                            const control::JobReport& first,
                                            const std::string& state_dir);
+std::unique_ptr<RunningJob> StartReplicationJob(const JobCluster& cluster,
+                                                const control::JobSpec& spec,
+                                                const control::JobReport& first);
 std::unique_ptr<RunningJob> StartMirrorJob(const JobCluster& cluster, const control::JobSpec& spec,
                                            const control::JobReport& first);
 

@@ -48,7 +48,7 @@ absl::Status CheckMayReset(const Launcher& launcher, const std::string& name) {
   for (const control::JobStatus& job : jobs) {
     if (job.id.volume != name || absl::IsNotFound(job.spec.status())) continue;
     return control::Refused({what, absl::StrCat("it has a ", NameOf(job.id.kind)),
-                             control::Command({NameOf(job.id.kind), "stop", name})});
+                             control::Command(job.id.StopWords())});
   }
   return absl::OkStatus();
 }

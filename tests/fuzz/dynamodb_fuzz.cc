@@ -1,4 +1,4 @@
-// Any bytes as an HTTP stream or keys, an expression, a request or a part of a stored page. The first byte
+// Any bytes as an HTTP stream or keys, an expression or statement, a request or a part of a stored page. The first byte
 // chooses, and the second is the size of a read, the kind of expression, the operation or the page.
 #include <array>
 #include <cstdint>
@@ -96,6 +96,16 @@ void FuzzExpression(const MemoryTables& tables, size_t kind, std::string_view te
   FuzzRequest(tables, kOperations[kind], out.Finish());
 }
 
+void FuzzStatement(const MemoryTables& tables, size_t kind, std::string_view text) {
+  constexpr std::array kOperations = {"ExecuteStatement", "BatchExecuteStatement",
+                                      "ExecuteTransaction"};
+  JsonWriter out;
+  if (kind > 0) out.Array(kind == 1 ? "Statements" : "TransactStatements").Object();
+  out.Text("Statement", text).Number("Limit", 2);
+  if (text.find('?') != std::string_view::npos) out.Raw("Parameters", R"([{"S": "x"}])");
+  FuzzRequest(tables, kOperations[kind], out.Finish());
+}
+
 // Any error will do. The offsets are near the page's two ends, where its structure is.
 void FuzzPage(MemoryTables tables, size_t number, std::string_view edits) {
   std::string& page = tables.pages[static_cast<PageId>(number % tables.pages.size())];
@@ -121,7 +131,9 @@ void Fuzz(size_t target, size_t choice, std::string_view bytes) {
   static const MemoryTables kFilled = FilledTables();
   if (target == 0) FuzzHttp(choice + 1, bytes);
   if (target == 0) FuzzKeys(bytes);
-  if (target == 1) FuzzExpression(kFilled, choice % 4, bytes);
+  if (target == 1)
+    choice < 'a' ? FuzzExpression(kFilled, choice % 4, bytes)
+                 : FuzzStatement(kFilled, choice % 3, bytes);
   if (target == 2)
     FuzzRequest(kFilled, AllOperations()[choice % AllOperations().size()].name, bytes);
   if (target == 3) FuzzPage(kFilled, choice, bytes);

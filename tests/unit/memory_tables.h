@@ -19,6 +19,7 @@ inline absl::StatusOr<Plan> PlanRequest(std::string_view name, std::string_view 
 struct MemoryTables final : PageSource {
   std::map<PageId, std::string> pages;
   uint64_t now_ms = 1'800'000'000'000;
+  VolumeHistory past = {1, 0};
 
   MemoryTables() { Commit(FirstPages()); }
 
@@ -29,6 +30,7 @@ struct MemoryTables final : PageSource {
     return read;
   }
 
+  VolumeHistory history() override { return past; }
   void Commit(std::vector<Pager::Change> changes) {
     for (Pager::Change& change : changes) pages[change.page] = std::move(change.now);
   }

@@ -7,6 +7,7 @@ import './header.js';
 import './risk.js';
 import './receipt.js';
 import './services.js';
+import './hot_keys.js';
 import './timeline.js';
 import './toolbar.js';
 import './travel.js';

@@ -5,7 +5,8 @@ import {serverName} from './format.js';
 import {mayAct, model, volumeNamed} from './model.js';
 import {drawOn} from './redraw.js';
 
-const KINDS = {server: 'Server', readers: 'Readers', replica: 'Replica', backup: 'Backup', mirror: 'Mirror'};
+const KINDS = {server: 'Server', readers: 'Readers', replica: 'Replica', backup: 'Backup', mirror: 'Mirror',
+  replication: 'Replication'};
 const HEALTHY = ['up', 'streaming', 'running'];
 const list = byId('service-rows');
 

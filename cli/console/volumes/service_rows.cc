@@ -81,6 +81,12 @@ ServiceRow JobRow(const control::JobStatus& job, const control::JobsPicture& job
 
 }  // namespace
 
+nlohmann::ordered_json HotKeysOf(const control::VolumePicture& volume) {
+  const auto json =
+      nlohmann::ordered_json::parse(volume.tables ? volume.tables->description : "{}");
+  return json.contains("hot_keys") ? json["hot_keys"] : nlohmann::ordered_json::array();
+}
+
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
                                    const control::JobsPicture& jobs,
                                    const std::vector<control::Story>& dynamodb_problems) {

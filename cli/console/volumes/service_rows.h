@@ -19,4 +19,7 @@ nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
 // server, and in a cluster on hosts.
 std::string CloneEngine(const launcher::ClusterDir& dir, const control::VolumePicture& volume);
 
+// Of its DynamoDB tables, as `hexad dynamodb top --json` lists them.
+nlohmann::ordered_json HotKeysOf(const control::VolumePicture& volume);
+
 }  // namespace hexad::console

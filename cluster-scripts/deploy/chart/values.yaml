@@ -26,7 +26,7 @@ clones:
 
 # With a Secret here, three pods run backups and mirrors (docs/guides/kubernetes.md).
 jobs:
-  secrets: {} # backup-VOLUME: NAME, or mirror-VOLUME/PEER: NAME
+  secrets: {} # backup-VOLUME: NAME, mirror-VOLUME/PEER: NAME, or replication-VOLUME/REGION: NAME
   archiveClaim: "" # a ReadWriteMany claim for archives in /archive, instead of S3
 
 # Stops everything that writes, for `hexad recover`.

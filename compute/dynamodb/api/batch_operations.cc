@@ -1,6 +1,7 @@
 #include "compute/dynamodb/api/batch_operations.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,7 +19,6 @@ namespace {
 constexpr size_t kMaxBatchReads = 100;
 constexpr size_t kMaxBatchWrites = 25;
 constexpr size_t kMaxBatchReadBytes = 16'000'000;
-constexpr size_t kMaxBatchEditedBytes = size_t{16} << 20;
 
 struct Batch {
   // One entry of RequestItems.
@@ -61,8 +61,19 @@ std::string ReadOptionsOf(Json reads) {
   return out.Finish();
 }
 
+// Throttling is an error only if it hits every item.
+absl::StatusOr<std::vector<BoundAction>> BindBatch(const Batch& batch, Store& store) {
+  ASSIGN_OR_RETURN(auto bound, BoundAction::BindAll(store, batch.actions));
+  if (std::ranges::none_of(bound, [&](const BoundAction& one) { return one.Admit(store).ok(); }))
+    RETURN_IF_ERROR(bound.front().Admit(store));
+  std::map<PageId, std::vector<std::string>> keys;
+  for (const BoundAction& one : bound) keys[one.table->root].push_back(one.key);
+  for (const auto& [root, own] : keys) RETURN_IF_ERROR(store.tree(root).Prefetch(own));
+  return bound;
+}
+
 absl::StatusOr<std::string> RunBatchGet(const Batch& batch, Store& store) {
-  ASSIGN_OR_RETURN(const auto bound, BoundAction::BindAll(store, batch.actions));
+  ASSIGN_OR_RETURN(const auto bound, BindBatch(batch, store));
   Usage usage = batch.usage;
   JsonWriter out;
   JsonWriter unprocessed;
@@ -71,34 +82,44 @@ absl::StatusOr<std::string> RunBatchGet(const Batch& batch, Store& store) {
   size_t bytes = 0;
   for (const Batch::Part& part : batch.parts) {
     out.Array(part.table);
-    for (; next < part.end && bytes < kMaxBatchReadBytes && !out.IsFull(); ++next) {
+    std::vector<const Item*> left;
+    for (; next < part.end; ++next) {
+      left.push_back(&batch.actions[next].item);
+      if (bytes >= kMaxBatchReadBytes || out.IsFull() || !bound[next].Admit(store).ok()) continue;
       ASSIGN_OR_RETURN(Item item, bound[next].Read(store, usage, part.is_consistent));
       bytes += ItemSize(item);
-      if (bytes > kMaxBatchReadBytes) break;
+      if (bytes > kMaxBatchReadBytes) continue;
+      left.pop_back();
       if (Exists(item)) WriteItem(out, {}, part.clauses.Projected(std::move(item)));
     }
     out.End();
-    if (next == part.end) continue;
+    if (left.empty()) continue;
     unprocessed.Object(part.table).Merge(part.options).Array("Keys");
-    for (; next < part.end; ++next) WriteItem(unprocessed, {}, batch.actions[next].item);
+    for (const Item* key : left) WriteItem(unprocessed, {}, *key);
     unprocessed.End().End();
   }
   return usage.Finish(out.End().Raw("UnprocessedKeys", unprocessed.Finish()));
 }
 
 absl::StatusOr<std::string> RunBatchWrite(const Batch& batch, Store& store) {
-  ASSIGN_OR_RETURN(const auto bound, BoundAction::BindAll(store, batch.actions));
+  ASSIGN_OR_RETURN(const auto bound, BindBatch(batch, store));
   Usage usage = batch.usage;
   size_t next = 0;
-  do {
-    RETURN_IF_ERROR(bound[next].Write(store, usage).status());
-  } while (++next < bound.size() && store.pager().edited_bytes() < kMaxBatchEditedBytes);
   JsonWriter out;
   out.Object("UnprocessedItems");
   for (const Batch::Part& part : batch.parts) {
-    if (next >= part.end) continue;
-    for (out.Array(part.table); next < part.end; ++next) {
-      const ItemAction& action = batch.actions[next];
+    std::vector<size_t> left;
+    for (; next < part.end; ++next) {
+      if (store.pager().edited_bytes() < kMaxBatchEditedBytes && bound[next].Admit(store).ok()) {
+        RETURN_IF_ERROR(bound[next].Write(store, usage).status());
+      } else {
+        left.push_back(next);
+      }
+    }
+    if (left.empty()) continue;
+    out.Array(part.table);
+    for (const size_t i : left) {
+      const ItemAction& action = batch.actions[i];
       const bool is_put = action.kind == ItemAction::Kind::kPut;
       WriteItem(out.Object().Object(is_put ? "PutRequest" : "DeleteRequest"),
                 is_put ? "Item" : "Key", action.item);

@@ -1,4 +1,4 @@
-// Batches. They leave items unprocessed only if they are too large.
+// Batches. They leave items unprocessed only if they are too large, or throttled.
 #pragma once
 
 #include "absl/status/statusor.h"

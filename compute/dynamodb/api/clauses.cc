@@ -68,6 +68,25 @@ absl::StatusOr<Expression> ParseEither(Json request, Spelling spelling,
 
 }  // namespace
 
+std::string FlatNameOf(const Path& path) {
+  std::string name;
+  for (const PathStep& step : path) {
+    const size_t* index = std::get_if<size_t>(&step);
+    name = index != nullptr ? Concat(name, "[", *index, "]") : std::get<std::string>(step);
+  }
+  return name;
+}
+
+Item Clauses::Projected(Item item) const {
+  if (projection.empty()) return item;
+  if (!flattens) return Project(item, projection);
+  Item flat;
+  for (const Path& path : projection) {
+    if (const Value* value = Resolve(item, path)) flat.Set(FlatNameOf(path), *value);
+  }
+  return flat;
+}
+
 absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set) {
   const Spellings spellings = SpellingsOf(set);
   RETURN_IF_ERROR(CheckOneStyle(request, spellings));

@@ -16,11 +16,14 @@ struct Clauses {
   Expression key_condition;
   Update update;
   std::vector<Path> projection;  // empty: the whole item
+  bool flattens =
+      false;  // as in PartiQL, each path's value is an attribute with the path's last name
 
-  Item Projected(Item item) const {
-    return projection.empty() ? std::move(item) : Project(item, projection);
-  }
+  Item Projected(Item item) const;
 };
+
+// Such as "b[1]" for a.b[1].
+std::string FlatNameOf(const Path& path);
 
 enum class ClauseSet : uint8_t { kGet, kWrite, kUpdate, kQuery, kScan };
 

@@ -1,11 +1,13 @@
 #include "compute/dynamodb/api/item_action.h"
 
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
 
 #include "compute/dynamodb/api/names.h"
 #include "compute/dynamodb/expressions/legacy.h"
+#include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/value_json.h"
 #include "process/status_macros.h"
@@ -56,9 +58,27 @@ absl::StatusOr<std::vector<BoundAction>> BoundAction::BindAll(Store& store,
   return all;
 }
 
+absl::Status BoundAction::Admit(Store& store) const {
+  using Kind = ItemAction::Kind;
+  if (!store.is_limited()) return absl::OkStatus();
+  const bool is_write = action->kind != Kind::kGet;
+  if (is_write && action->kind != Kind::kCheck) {
+    // The write itself reports these errors.
+    const Item stored =
+        action->kind == Kind::kPut ? action->item : ReadItem(store, *table, key).value_or(Item());
+    const Item written = action->clauses.update.Apply(stored, nullptr).value_or(stored);
+    for (const Index& index : table->indexes) {
+      if (index.kind == Index::Kind::kGlobal)
+        RETURN_IF_ERROR(store.Admit(*table, index.name, is_write, written));
+    }
+  }
+  return store.Admit(*table, "", is_write, action->item);
+}
+
 absl::StatusOr<Item> BoundAction::Read(Store& store, Usage& usage, bool is_consistent) const {
   ASSIGN_OR_RETURN(Item item, ReadItem(store, *table, key));
-  usage.AddRead(store, *table, "", ItemSize(item), is_consistent);
+  usage.AddRead(store, *table, {action->item, ItemSize(item), is_consistent});
+  if (!Holds(action->clauses.condition, item)) return Item();
   return item;
 }
 
@@ -68,7 +88,11 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
   ItemChange change{key};
   ASSIGN_OR_RETURN(change.before, ReadItem(store, *table, key));
   const bool exists = Exists(change.before);
+  if (exists && !action->replaces)
+    return ApiError("DuplicateItemException", "An item with this key exists; use UPDATE");
   if (!Holds(action->clauses.condition, change.before)) {
+    RETURN_IF_ERROR(
+        usage.AddWrite(store, *table, action->item, {{"", UnitsToWrite(ItemSize(change.before))}}));
     JsonWriter fields;
     if (exists && action->returns_item_on_failure) WriteItem(fields, "Item", change.before);
     return ApiError(kConditionError,
@@ -82,9 +106,38 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
     ASSIGN_OR_RETURN(change.after,
                      action->clauses.update.Apply(exists ? change.before : action->item, written));
   }
+  RETURN_IF_ERROR(CheckIndexKeys(*table, change));
   ASSIGN_OR_RETURN(const WriteUnits units, ApplyChange(store, *table, change));
-  RETURN_IF_ERROR(usage.AddWrite(store, *table, action->item, units));
+  // Also a write that changes nothing here must win over an earlier one in another region.
+  if (table->pairing.exists() && action->kind != Kind::kCheck)
+    RETURN_IF_ERROR(ChangeFeed(store, *table).Record(key, action->item, !Exists(change.after)));
+  const Item& known = exists ? change.before : action->item;
+  RETURN_IF_ERROR(
+      usage.AddWrite(store, *table, Exists(change.after) ? change.after : known, units));
   return change;
+}
+
+absl::StatusOr<Item> BoundAction::WriteReturning(Store& store, Usage& usage,
+                                                 std::string_view returns) const {
+  Item written;
+  ASSIGN_OR_RETURN(ItemChange change,
+                   Write(store, usage, returns == "UPDATED_NEW" ? &written : nullptr));
+  if (returns == "UPDATED_OLD") return Project(change.before, action->clauses.update.paths());
+  if (returns == "ALL_OLD") return std::move(change.before);
+  if (returns == "ALL_NEW") return std::move(change.after);
+  return written;
+}
+
+std::string_view ReasonCodeOf(const absl::Status& error) {
+  static const std::map<std::string_view, std::string_view> kCodes = {
+      {kConditionError, "ConditionalCheckFailed"},
+      {kValidationError, "ValidationError"},
+      {kNotFoundError, "ResourceNotFound"},
+      {kThrottledError, "ProvisionedThroughputExceeded"},
+      {"DuplicateItemException", "DuplicateItem"},
+      {"RequestLimitExceeded", "RequestLimitExceeded"}};
+  const auto found = kCodes.find(ErrorType(error));
+  return found == kCodes.end() ? "" : found->second;
 }
 
 }  // namespace hexad::dynamodb

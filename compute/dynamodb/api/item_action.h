@@ -19,7 +19,8 @@ struct ItemAction {
   std::string table = {};
   Item item = {};  // only its key, except for kPut
   Clauses clauses = {};
-  bool creates = true;  // an update, if there is no item
+  bool creates = true;   // an update, if there is no item
+  bool replaces = true;  // a put, if there is one
   bool returns_item_on_failure = false;
 
   static absl::StatusOr<ItemAction> Parse(Kind kind, Json request);
@@ -36,9 +37,17 @@ struct BoundAction {
   static absl::StatusOr<std::vector<BoundAction>> BindAll(Store& store,
                                                           std::span<const ItemAction> actions);
 
+  // With --throttle: whether capacity is left for it.
+  absl::Status Admit(Store& store) const;
+  // An item that fails the condition counts as missing.
   absl::StatusOr<Item> Read(Store& store, Usage& usage, bool is_consistent) const;
   // Checks the condition, and writes. For `written`, see Update::Apply.
   absl::StatusOr<ItemChange> Write(Store& store, Usage& usage, Item* written = nullptr) const;
+  // Returns what that value of ReturnValues asks for.
+  absl::StatusOr<Item> WriteReturning(Store& store, Usage& usage, std::string_view returns) const;
 };
+
+// How a transaction or a batch of statements names an action's error. Empty if it concerns them all.
+std::string_view ReasonCodeOf(const absl::Status& error);
 
 }  // namespace hexad::dynamodb

@@ -21,14 +21,9 @@ absl::StatusOr<Plan> PlanWrite(ItemAction::Kind kind, const Request& request) {
   return
       [action = std::move(parsed), returns, unused](Store& store) -> absl::StatusOr<std::string> {
         ASSIGN_OR_RETURN(const BoundAction bound, BoundAction::Bind(store, action));
+        RETURN_IF_ERROR(bound.Admit(store));
         Usage usage = unused;
-        Item returned;
-        ASSIGN_OR_RETURN(ItemChange change,
-                         bound.Write(store, usage, returns == "UPDATED_NEW" ? &returned : nullptr));
-        if (returns == "UPDATED_OLD")
-          returned = Project(change.before, action.clauses.update.paths());
-        if (returns == "ALL_OLD") returned = std::move(change.before);
-        if (returns == "ALL_NEW") returned = std::move(change.after);
+        ASSIGN_OR_RETURN(const Item returned, bound.WriteReturning(store, usage, returns));
         JsonWriter out;
         if (Exists(returned)) WriteItem(out, "Attributes", returned);
         return usage.Finish(out);
@@ -45,6 +40,7 @@ absl::StatusOr<Plan> PlanGetItem(const Request& request) {
   return [action = std::move(parsed), is_consistent,
           unused](Store& store) -> absl::StatusOr<std::string> {
     ASSIGN_OR_RETURN(const BoundAction bound, BoundAction::Bind(store, action));
+    RETURN_IF_ERROR(bound.Admit(store));
     Usage usage = unused;
     ASSIGN_OR_RETURN(Item item, bound.Read(store, usage, is_consistent));
     JsonWriter out;

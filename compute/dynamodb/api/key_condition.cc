@@ -77,6 +77,12 @@ absl::Status KeyCondition::Add(const Expression& condition) {
   return Invalid("The key ", Quote(name), " has two conditions; use BETWEEN");
 }
 
+Item KeyCondition::Values() const {
+  Item values;
+  for (const auto& [name, term] : terms_) values.Set(name, *term.arguments[1].literal);
+  return values;
+}
+
 absl::StatusOr<KeyRange> KeyCondition::RangeIn(const KeySchema& schema) const {
   for (const auto& [name, term] : terms_) {
     const KeyAttribute* attribute = FindAttribute(schema, name);

@@ -15,6 +15,8 @@ class KeyCondition {
  public:
   static absl::StatusOr<KeyCondition> Of(const Expression& condition);
   absl::StatusOr<KeyRange> RangeIn(const KeySchema& schema) const;
+  // The first value that each attribute is compared with.
+  Item Values() const;
 
  private:
   absl::Status Add(const Expression& condition);

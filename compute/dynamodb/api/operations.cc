@@ -4,9 +4,15 @@
 #include <array>
 
 #include "absl/strings/escaping.h"
+#include "compute/dynamodb/api/backups/backup_operations.h"
+#include "compute/dynamodb/api/backups/import_operations.h"
 #include "compute/dynamodb/api/batch_operations.h"
+#include "compute/dynamodb/api/insight_operations.h"
 #include "compute/dynamodb/api/item_operations.h"
+#include "compute/dynamodb/api/partiql/statement_operations.h"
 #include "compute/dynamodb/api/range_operations.h"
+#include "compute/dynamodb/api/regions/exchange.h"
+#include "compute/dynamodb/api/regions/membership.h"
 #include "compute/dynamodb/api/shapes.h"
 #include "compute/dynamodb/api/stream_operations.h"
 #include "compute/dynamodb/api/table_operations.h"
@@ -46,6 +52,28 @@ std::span<const Operation> AllOperations() {
       {"DescribeStream", kRead, PlanDescribeStream},
       {"GetShardIterator", kRead, PlanGetShardIterator},
       {"GetRecords", kRead, PlanGetRecords},
+      {"ExecuteStatement", kWrite, PlanExecuteStatement},
+      {"BatchExecuteStatement", kWrite, PlanBatchExecuteStatement},
+      {"ExecuteTransaction", kWrite, PlanExecuteTransaction},
+      {"DescribeContributorInsights", kRead, PlanDescribeContributorInsights},
+      {"UpdateContributorInsights", kWrite, PlanUpdateContributorInsights},
+      {"ListContributorInsights", kRead, PlanListContributorInsights},
+      {"CreateBackup", kWrite, nullptr, CreateBackup},
+      {"DescribeBackup", kRead, nullptr, DescribeBackup},
+      {"DeleteBackup", kWrite, nullptr, DeleteBackup},
+      {"ListBackups", kRead, nullptr, ListBackups},
+      {"RestoreTableFromBackup", kWrite, nullptr, RestoreTableFromBackup},
+      {"RestoreTableToPointInTime", kWrite, nullptr, RestoreTableToPointInTime},
+      {"DescribeContinuousBackups", kRead, nullptr, DescribeContinuousBackups},
+      {"UpdateContinuousBackups", kWrite, nullptr, DescribeContinuousBackups},
+      {"HexadDescribeHotKeys", kRead, nullptr, DescribeHotKeys},
+      {"HexadUpdateThrottling", kWrite, PlanUpdateThrottling},
+      {"HexadBeginImport", kWrite, PlanBeginImport},
+      {"HexadImportItems", kWrite, PlanImportItems},
+      {"HexadListPairings", kRead, PlanListPairings},
+      {"HexadSetPeers", kFreeingWrite, PlanSetPeers},
+      {"HexadReadChanges", kRead, PlanReadChanges},
+      {"HexadApplyChanges", kWrite, PlanApplyChanges},
   });
   return kOperations;
 }
@@ -68,15 +96,28 @@ absl::StatusOr<const Operation*> FindOperation(std::string_view target) {
 absl::StatusOr<Plan> Operation::Prepare(std::string_view body, const std::string& region,
                                         Needs* needs) const {
   Needs found{kind};
-  Plan prepared;
+  Plan prepared = [](Store& /*store*/) {
+    return Invalid("This operation needs the present volume, not its past or a backup");
+  };
   const auto prepare = [&](Json json) -> absl::Status {
     RETURN_IF_ERROR(CheckShape(name, json));
+    if (plan == nullptr) return absl::OkStatus();
     ASSIGN_OR_RETURN(prepared, plan({json, region, found}));
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(Json::Parse(body, prepare));
   if (needs != nullptr) *needs = found;
   return prepared;
+}
+
+absl::StatusOr<std::string> Operation::RunAt(Site& site, std::string_view body,
+                                             const std::string& region) const {
+  Needs needs{kind};
+  absl::StatusOr<std::string> response;
+  RETURN_IF_ERROR(Json::Parse(body, [&](Json json) {
+    return (response = procedure({json, region, needs}, site)).status();
+  }));
+  return response;
 }
 
 std::string ErrorBody(const absl::Status& error) {

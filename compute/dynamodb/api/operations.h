@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/dynamodb/api/plan.h"
+#include "compute/dynamodb/api/site.h"
 
 namespace hexad::dynamodb {
 
@@ -17,9 +18,14 @@ struct Operation {
   std::string_view name;
   Kind kind = Kind::kRead;
   absl::StatusOr<Plan> (*plan)(const Request&) = nullptr;
+  // Instead of a plan.
+  absl::StatusOr<std::string> (*procedure)(const Request&, Site&) = nullptr;
 
   absl::StatusOr<Plan> Prepare(std::string_view body, const std::string& region,
                                Needs* needs = nullptr) const;
+  // REQUIRES: it has a procedure, and Prepare has accepted the body.
+  absl::StatusOr<std::string> RunAt(Site& site, std::string_view body,
+                                    const std::string& region) const;
 };
 
 std::span<const Operation> AllOperations();

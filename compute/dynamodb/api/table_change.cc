@@ -13,13 +13,19 @@
 namespace hexad::dynamodb {
 namespace {
 
+constexpr size_t kMaxTables = 2500;
 constexpr size_t kMaxGlobalIndexes = 20;
 constexpr size_t kMaxIncludedAttributes = 100;
 
-Throughput ThroughputIn(Json parent) {
-  const Json json = parent["ProvisionedThroughput"];
+Throughput ThroughputIn(Json parent, std::string_view member = "ProvisionedThroughput") {
+  const Json json = parent[member];
   return {static_cast<uint64_t>(json["ReadCapacityUnits"].integer()),
           static_cast<uint64_t>(json["WriteCapacityUnits"].integer())};
+}
+
+absl::Status RefuseEncryption(Json specification) {
+  if (!specification["Enabled"].boolean()) return absl::OkStatus();
+  return Invalid("Hexad has no SSESpecification; encrypt the storage nodes' disks instead");
 }
 
 absl::Status NoSuchIndex(const Table& table, std::string_view name) {
@@ -55,11 +61,11 @@ absl::Status DropIndex(Store& store, Table& table, const std::string& name) {
 }
 
 absl::Status TableChange::ParseSettings(Json request) {
-  if (request["SSESpecification"]["Enabled"].boolean())
-    return Invalid("Hexad has no SSESpecification; encrypt the storage nodes' disks instead");
-  for (const std::string_view name : {"ResourcePolicy", "ReplicaUpdates"}) {
-    if (request[name]) return Invalid("Hexad does not support ", name, "; leave it out");
-  }
+  RETURN_IF_ERROR(RefuseEncryption(request["SSESpecification"]));
+  if (request["ReplicaUpdates"])
+    return Invalid("Hexad does not support ReplicaUpdates; use hexad dynamodb replicate");
+  if (request["ResourcePolicy"])
+    return Invalid("Hexad does not support ResourcePolicy; leave it out");
   for (const Json definition : request["AttributeDefinitions"].elements()) {
     const std::string_view name = definition["AttributeName"].text();
     const Type type = ParseType(definition["AttributeType"].text()).value_or(Type::kString);
@@ -152,6 +158,46 @@ absl::StatusOr<TableChange> TableChange::OfUpdate(Json request) {
   if (request.size() <= (request["AttributeDefinitions"] ? 2U : 1U))
     return Invalid("UpdateTable needs something to change");
   return change;
+}
+
+absl::StatusOr<TableChange> TableChange::OfRestore(Json request, const Table& source) {
+  RETURN_IF_ERROR(RefuseEncryption(request["SSESpecificationOverride"]));
+  TableChange change;
+  change.definitions_ = KeyAttributesOf(source);
+  change.key_ = source.key;
+  change.billing_mode_ = request["BillingModeOverride"].text(BillingModeOf(source));
+  change.throughput_ = ThroughputIn(request, "ProvisionedThroughputOverride");
+  const bool is_on_demand = change.billing_mode_ == "PAY_PER_REQUEST";
+  if (!is_on_demand && change.throughput_.reads == 0) change.throughput_ = source.throughput;
+  for (const auto& [kind, member] :
+       {std::pair(Index::Kind::kLocal, "LocalSecondaryIndexOverride"),
+        std::pair(Index::Kind::kGlobal, "GlobalSecondaryIndexOverride")}) {
+    for (const Json index : request[member].elements())
+      RETURN_IF_ERROR(change.ParseIndex(kind, index));
+    for (Index index : source.indexes) {
+      if (is_on_demand) index.throughput = {};
+      if (index.kind == kind && !request[member]) change.created_.push_back(std::move(index));
+    }
+  }
+  Table restored = source;
+  restored.indexes = change.created_;
+  change.definitions_ = KeyAttributesOf(restored);
+  return change;
+}
+
+absl::StatusOr<Table> TableChange::Create(Store& store, const std::string& name,
+                                          const Load& load) const {
+  Table table;
+  table.name = name;
+  table.load = load;
+  RETURN_IF_ERROR(Apply(store, table));
+  ASSIGN_OR_RETURN(const auto existing, store.tree(Store::kTables).Get(name));
+  if (existing.has_value()) return ApiError(kInUseError, Concat("Table ", name, " already exists"));
+  ASSIGN_OR_RETURN(const Tree::Counts tables, store.tree(Store::kTables).ReadCounts());
+  if (tables.items >= kMaxTables)
+    return ApiError(kLimitError, "A volume has at most 2500 tables; use another volume");
+  RETURN_IF_ERROR(store.SaveTable(table));
+  return table;
 }
 
 absl::Status TableChange::ApplyBilling(Table& table) const {

@@ -16,6 +16,11 @@ class TableChange {
  public:
   static absl::StatusOr<TableChange> OfCreate(Json request);
   static absl::StatusOr<TableChange> OfUpdate(Json request);
+  // Like `source`, with the request's overrides. As on AWS, it gets no stream, TTL or protection.
+  static absl::StatusOr<TableChange> OfRestore(Json request, const Table& source);
+
+  // Also saves it. REQUIRES: it is not from OfUpdate.
+  absl::StatusOr<Table> Create(Store& store, const std::string& name, const Load& load = {}) const;
 
   // The caller saves the table.
   absl::Status Apply(Store& store, Table& table) const;

@@ -70,12 +70,46 @@ std::map<std::string, Type> KeyAttributesOf(const Table& table) {
   return types;
 }
 
+std::string_view BillingModeOf(const Table& table) {
+  return table.throughput.reads == 0 ? "PAY_PER_REQUEST" : "PROVISIONED";
+}
+
+void WriteTableNames(JsonWriter& out, const Table& table, std::string_view region) {
+  out.Text("TableName", table.name)
+      .Text("TableArn", TableArn(region, table.name))
+      .Text("TableId", TableId(table));
+}
+
+void WriteSourceTable(JsonWriter& out, const Table& table, Tree::Counts counts,
+                      std::string_view region) {
+  WriteTableNames(out.Object("SourceTableDetails"), table, region);
+  WriteKeySchema(out, table.key);
+  WriteThroughput(out, table.throughput);
+  out.Text("BillingMode", BillingModeOf(table)).Time("TableCreationDateTime", table.created_ms);
+  out.Number("ItemCount", counts.items)
+      .Number("TableSizeBytes", counts.bytes)
+      .End()
+      .Object("SourceTableFeatureDetails");
+  for (const Index::Kind kind : {Index::Kind::kGlobal, Index::Kind::kLocal}) {
+    if (table.CountIndexes(kind) == 0) continue;
+    out.Array(kind == Index::Kind::kLocal ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
+    for (const Index& index : table.indexes) {
+      if (index.kind != kind) continue;
+      WriteKeySchema(out.Object().Text("IndexName", index.name), index.key);
+      WriteProjection(out, index);
+      out.End();
+    }
+    out.End();
+  }
+  out.End();
+}
+
 absl::StatusOr<std::string> DescribeTable(Store& store, const Table& table, std::string_view status,
                                           std::string_view region) {
   ASSIGN_OR_RETURN(const Tree::Counts counts, store.tree(table.root).ReadCounts());
   const std::string arn = TableArn(region, table.name);
   JsonWriter out;
-  out.Text("TableName", table.name).Text("TableArn", arn).Text("TableId", TableId(table));
+  WriteTableNames(out, table, region);
   out.Text("TableStatus", status).Time("CreationDateTime", table.created_ms);
   out.Number("ItemCount", counts.items).Number("TableSizeBytes", counts.bytes);
   out.Bool("DeletionProtectionEnabled", table.is_protected).Array("AttributeDefinitions");
@@ -83,9 +117,7 @@ absl::StatusOr<std::string> DescribeTable(Store& store, const Table& table, std:
     out.Object().Text("AttributeName", name).Text("AttributeType", NameOf(type)).End();
   WriteKeySchema(out.End(), table.key);
   WriteThroughput(out, table.throughput);
-  out.Object("BillingModeSummary")
-      .Text("BillingMode", table.throughput.reads == 0 ? "PAY_PER_REQUEST" : "PROVISIONED")
-      .End();
+  out.Object("BillingModeSummary").Text("BillingMode", BillingModeOf(table)).End();
   if (!table.table_class.empty())
     out.Object("TableClassSummary").Text("TableClass", table.table_class).End();
   for (const Index::Kind kind : {Index::Kind::kGlobal, Index::Kind::kLocal}) {

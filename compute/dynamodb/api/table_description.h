@@ -14,6 +14,13 @@ namespace hexad::dynamodb {
 void WriteKeySchema(JsonWriter& out, const KeySchema& schema);
 // The key attributes of the table and its indexes, with their types.
 std::map<std::string, Type> KeyAttributesOf(const Table& table);
+std::string_view BillingModeOf(const Table& table);
+// Its name, ARN and id.
+void WriteTableNames(JsonWriter& out, const Table& table, std::string_view region);
+// What a backup says about it.
+void WriteSourceTable(JsonWriter& out, const Table& table, Tree::Counts counts,
+                      std::string_view region);
+
 // A JSON object.
 absl::StatusOr<std::string> DescribeTable(Store& store, const Table& table, std::string_view status,
                                           std::string_view region);

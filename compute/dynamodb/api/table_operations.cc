@@ -10,21 +10,19 @@
 #include "compute/dynamodb/api/table_change.h"
 #include "compute/dynamodb/api/table_description.h"
 #include "compute/dynamodb/api/tag_operations.h"
-#include "compute/dynamodb/tables/stream_log.h"
+#include "compute/dynamodb/tables/items.h"
 #include "compute/dynamodb/values/error.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
 namespace {
 
-constexpr size_t kMaxTables = 2500;
-
 // `run` gets a copy of the request's table.
 Plan OnTable(const Request& request,
              std::function<absl::StatusOr<std::string>(Store&, Table)> run) {
   return [name = TableNameIn(request["TableName"].text()),
           run = std::move(run)](Store& store) -> absl::StatusOr<std::string> {
-    ASSIGN_OR_RETURN(const Table* table, store.FindTable(name));
+    ASSIGN_OR_RETURN(const Table* table, store.FindAnyTable(name));
     return run(store, *table);
   };
 }
@@ -42,16 +40,7 @@ absl::StatusOr<Plan> PlanCreateTable(const Request& request) {
   const std::string name = TableNameIn(request["TableName"].text());
   return [change, name, tags = ParseTags(request["Tags"]),
           region = request.region](Store& store) -> absl::StatusOr<std::string> {
-    Table table;
-    table.name = name;
-    RETURN_IF_ERROR(change.Apply(store, table));
-    ASSIGN_OR_RETURN(const auto existing, store.tree(Store::kTables).Get(name));
-    if (existing.has_value())
-      return ApiError("ResourceInUseException", Concat("Table ", name, " already exists"));
-    ASSIGN_OR_RETURN(const Tree::Counts tables, store.tree(Store::kTables).ReadCounts());
-    if (tables.items >= kMaxTables)
-      return ApiError(kLimitError, "A volume has at most 2500 tables; use another volume");
-    RETURN_IF_ERROR(store.SaveTable(table));
+    ASSIGN_OR_RETURN(const Table table, change.Create(store, name));
     RETURN_IF_ERROR(ChangeTags(store, name, tags, {}));
     return ResponseWith("TableDescription", DescribeTable(store, table, "CREATING", region));
   };
@@ -74,17 +63,15 @@ absl::StatusOr<Plan> PlanDeleteTable(const Request& request) {
         if (table.is_protected)
           return Invalid("Table ", table.name,
                          " is protected; set DeletionProtectionEnabled to false first");
-        if (table.stream.is_open()) RETURN_IF_ERROR(CloseStream(store, table));
-        for (const Index& index : table.indexes) RETURN_IF_ERROR(store.DropTree(index.root));
-        RETURN_IF_ERROR(store.DropTree(table.root));
-        RETURN_IF_ERROR(store.EraseTable(table.name));
+        RETURN_IF_ERROR(DropTable(store, table));
         return ResponseWith("TableDescription", DescribeTable(store, table, "DELETING", region));
       });
 }
 
 absl::StatusOr<Plan> PlanDescribeTable(const Request& request) {
   return OnTable(request, [region = request.region](Store& store, const Table& table) {
-    return ResponseWith("Table", DescribeTable(store, table, "ACTIVE", region));
+    return ResponseWith(
+        "Table", DescribeTable(store, table, table.is_loading() ? "CREATING" : "ACTIVE", region));
   });
 }
 

@@ -22,7 +22,7 @@ absl::StatusOr<std::string> TaggedTable(const Request& request) {
 }
 
 absl::StatusOr<std::vector<Tag>> ReadTags(Store& store, const std::string& table) {
-  RETURN_IF_ERROR(store.FindTable(table).status());
+  RETURN_IF_ERROR(store.FindAnyTable(table).status());
   ASSIGN_OR_RETURN(const std::optional<std::string> stored, store.tree(Store::kTags).Get(table));
   return stored.has_value() ? DecodeRecord<std::vector<Tag>>(*stored) : std::vector<Tag>();
 }
@@ -74,7 +74,7 @@ absl::StatusOr<Plan> PlanListTagsOfResource(const Request& request) {
   ASSIGN_OR_RETURN(const std::string table, TaggedTable(request));
   return [table](Store& store) -> absl::StatusOr<std::string> {
     // AWS checks the access to an ARN before its existence.
-    if (const absl::Status found = store.FindTable(table).status();
+    if (const absl::Status found = store.FindAnyTable(table).status();
         ErrorType(found) == kNotFoundError) {
       return ApiError("AccessDeniedException", std::string(found.message()));
     }

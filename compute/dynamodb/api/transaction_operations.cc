@@ -17,13 +17,6 @@
 namespace hexad::dynamodb {
 namespace {
 
-struct Transaction {
-  Usage usage;
-  std::vector<ItemAction> actions = {};
-  std::string token = {};
-  std::string hash = {};  // of the actions
-};
-
 absl::Status CheckTransactionSize(size_t bytes) {
   if (bytes <= size_t{4} << 20) return absl::OkStatus();
   return Invalid("The size of a transaction's items is at most 4 MB; split it");
@@ -41,10 +34,8 @@ class Reasons {
 
   // Returns an error that concerns the whole request.
   absl::Status Add(const absl::Status& outcome) {
-    const std::string type = ErrorType(outcome);
-    if (!outcome.ok() && type != kConditionError && type != kValidationError) return outcome;
-    const std::string_view failure =
-        type == kConditionError ? "ConditionalCheckFailed" : "ValidationError";
+    const std::string_view failure = ReasonCodeOf(outcome);
+    if (!outcome.ok() && (failure.empty() || ErrorType(outcome) == kNotFoundError)) return outcome;
     fields_.Object().Text("Code", codes_.emplace_back(outcome.ok() ? "None" : failure));
     if (!outcome.ok())
       fields_.Text("Message", std::string(outcome.message())).Merge(ErrorFields(outcome));
@@ -73,12 +64,42 @@ class Reasons {
 absl::StatusOr<std::vector<BoundAction>> BindTransaction(const Transaction& transaction,
                                                          Store& store) {
   auto bound = BoundAction::BindAll(store, transaction.actions);
-  if (bound.ok()) return bound;
+  if (bound.ok()) {
+    for (const BoundAction& one : *bound) RETURN_IF_ERROR(one.Admit(store));
+    return bound;
+  }
   Reasons reasons;
   for (const ItemAction& action : transaction.actions)
     RETURN_IF_ERROR(reasons.Add(BoundAction::Bind(store, action).status()));
   RETURN_IF_ERROR(reasons.Check());
   return bound;
+}
+
+absl::StatusOr<ItemAction> ParseTransactWrite(Json json) {
+  using Kind = ItemAction::Kind;
+  constexpr auto kKinds =
+      std::to_array<std::pair<std::string_view, Kind>>({{"Put", Kind::kPut},
+                                                        {"Update", Kind::kUpdate},
+                                                        {"Delete", Kind::kDelete},
+                                                        {"ConditionCheck", Kind::kCheck}});
+  const auto is_given = [json](const auto& kind) { return static_cast<bool>(json[kind.first]); };
+  if (std::ranges::count_if(kKinds, is_given) != 1)
+    return Invalid("Each of TransactItems has one of Put, Update, Delete and ConditionCheck");
+  const auto& [name, kind] = *std::ranges::find_if(kKinds, is_given);
+  return ItemAction::Parse(kind, json[name]);
+}
+
+}  // namespace
+
+Transaction Transaction::Of(const Request& request, std::string_view member) {
+  Transaction transaction{Usage(request.json, Usage::Scope::kTransaction)};
+  if (const Json token = request["ClientRequestToken"]) {
+    std::string form;
+    AppendCanonicalForm(request[member], form);
+    transaction.token = token.text();
+    transaction.hash = KeyHash(form);
+  }
+  return transaction;
 }
 
 absl::StatusOr<std::string> RunTransactGet(const Transaction& transaction, Store& store) {
@@ -123,24 +144,8 @@ absl::StatusOr<std::string> RunTransactWrite(const Transaction& transaction, Sto
   return usage.Finish(out);
 }
 
-absl::StatusOr<ItemAction> ParseTransactWrite(Json json) {
-  using Kind = ItemAction::Kind;
-  constexpr auto kKinds =
-      std::to_array<std::pair<std::string_view, Kind>>({{"Put", Kind::kPut},
-                                                        {"Update", Kind::kUpdate},
-                                                        {"Delete", Kind::kDelete},
-                                                        {"ConditionCheck", Kind::kCheck}});
-  const auto is_given = [json](const auto& kind) { return static_cast<bool>(json[kind.first]); };
-  if (std::ranges::count_if(kKinds, is_given) != 1)
-    return Invalid("Each of TransactItems has one of Put, Update, Delete and ConditionCheck");
-  const auto& [name, kind] = *std::ranges::find_if(kKinds, is_given);
-  return ItemAction::Parse(kind, json[name]);
-}
-
-}  // namespace
-
 absl::StatusOr<Plan> PlanTransactGetItems(const Request& request) {
-  Transaction transaction{Usage(request.json, Usage::Scope::kTransaction)};
+  Transaction transaction = Transaction::Of(request, "TransactItems");
   for (const Json json : request["TransactItems"].elements()) {
     ASSIGN_OR_RETURN(transaction.actions.emplace_back(),
                      ItemAction::Parse(ItemAction::Kind::kGet, json["Get"]));
@@ -149,17 +154,11 @@ absl::StatusOr<Plan> PlanTransactGetItems(const Request& request) {
 }
 
 absl::StatusOr<Plan> PlanTransactWriteItems(const Request& request) {
-  Transaction transaction{Usage(request.json, Usage::Scope::kTransaction)};
+  Transaction transaction = Transaction::Of(request, "TransactItems");
   size_t bytes = 0;
   for (const Json json : request["TransactItems"].elements()) {
     ASSIGN_OR_RETURN(transaction.actions.emplace_back(), ParseTransactWrite(json));
     RETURN_IF_ERROR(CheckTransactionSize(bytes += ItemSize(transaction.actions.back().item)));
-  }
-  if (const Json token = request["ClientRequestToken"]) {
-    std::string form;
-    AppendCanonicalForm(request["TransactItems"], form);
-    transaction.token = token.text();
-    transaction.hash = KeyHash(form);
   }
   return std::bind_front(RunTransactWrite, std::move(transaction));
 }

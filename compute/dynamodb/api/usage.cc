@@ -14,29 +14,31 @@ Usage::Usage(Json request, Scope scope)
       detail_(request["ReturnConsumedCapacity"].text("NONE")),
       wants_collections_(request["ReturnItemCollectionMetrics"].text() == "SIZE") {}
 
-void Usage::Add(Store& store, const Table& table, const std::string& index, uint64_t half_units) {
-  if (scope_ == Scope::kTransaction && index.empty()) half_units *= 2;
-  store.consumed().push_back({table.name, index, has_writes_, static_cast<double>(half_units) / 2});
+void Usage::Add(Store& store, const Table& table, Consumption consumed, uint64_t half_units) {
+  if (scope_ == Scope::kTransaction && consumed.index.empty()) half_units *= 2;
+  consumed.half_units = half_units;
+  const std::string& index = store.consumed().emplace_back(std::move(consumed)).index;
   if (detail_ == "NONE") return;
   OfTable& used = tables_[table.name];
   used.table = &table;
   used.half_units[index] += half_units;
 }
 
-void Usage::AddRead(Store& store, const Table& table, const std::string& index, size_t bytes,
-                    bool is_consistent) {
-  Add(store, table, index, std::max<size_t>((bytes + 4095) / 4096, 1) * (is_consistent ? 2 : 1));
+void Usage::AddRead(Store& store, const Table& table, const ReadCost& cost) {
+  Add(store, table, Consumption::Of(table, cost.index, /*is_write=*/false, cost.key),
+      std::max<size_t>((cost.bytes + 4095) / 4096, 1) * (cost.is_consistent ? 2 : 1));
 }
 
-absl::Status Usage::AddWrite(Store& store, const Table& table, const Item& key,
+absl::Status Usage::AddWrite(Store& store, const Table& table, const Item& item,
                              const WriteUnits& units) {
   has_writes_ = true;
-  for (const auto& [index, count] : units) Add(store, table, index, 2 * count);
+  for (const auto& [index, count] : units)
+    Add(store, table, Consumption::Of(table, index, /*is_write=*/true, item), 2 * count);
   if (!wants_collections_ || table.CountIndexes(Index::Kind::kLocal) == 0) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Tree::Counts counts, store.tree(table.root).ReadCounts());
   OfTable& used = tables_[table.name];
   used.stored_bytes = counts.bytes * (1 + table.CountIndexes(Index::Kind::kLocal));
-  Item collection = KeyOf({table.key.front()}, key);
+  Item collection = KeyOf({table.key.front()}, item);
   if (std::ranges::count(used.collections, collection) == 0)
     used.collections.push_back(std::move(collection));
   return absl::OkStatus();

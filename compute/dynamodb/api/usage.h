@@ -13,6 +13,13 @@
 
 namespace hexad::dynamodb {
 
+struct ReadCost {
+  const Item& key;  // empty for a scan
+  size_t bytes = 0;
+  bool is_consistent = false;
+  std::string index = {};  // empty for the table
+};
+
 // A plan keeps an empty one, and fills a copy.
 class Usage {
  public:
@@ -21,10 +28,9 @@ class Usage {
 
   Usage(Json request, Scope scope);
 
-  // `index` is empty for the table.
-  void AddRead(Store& store, const Table& table, const std::string& index, size_t bytes,
-               bool is_consistent);
-  absl::Status AddWrite(Store& store, const Table& table, const Item& key, const WriteUnits& units);
+  void AddRead(Store& store, const Table& table, const ReadCost& cost);
+  absl::Status AddWrite(Store& store, const Table& table, const Item& item,
+                        const WriteUnits& units);
   // Ends the response.
   std::string Finish(JsonWriter& out) const;
 
@@ -36,7 +42,7 @@ class Usage {
     uint64_t stored_bytes = 0;  // at most, with the local indexes
   };
 
-  void Add(Store& store, const Table& table, const std::string& index, uint64_t half_units);
+  void Add(Store& store, const Table& table, Consumption consumed, uint64_t half_units);
   void WriteUnitsOf(JsonWriter& out, uint64_t half_units) const;
   void WriteCapacity(JsonWriter& out, const OfTable& used) const;
   void WriteCollections(JsonWriter& out) const;

@@ -62,6 +62,18 @@ absl::StatusOr<std::vector<std::string>> SnapshotPages::Read(std::span<const Pag
   return read;
 }
 
+// Folding a path keeps the steps that backtracked, and their first LSNs.
+VolumeHistory SnapshotPages::history() {
+  const compute::VolumeStatus status = database_.volume().Status();
+  VolumeHistory history{status.manifest.timeline.value()};
+  if (!status.history.has_value()) return history;
+  for (const quorum::PathStep& step : status.history->path.steps()) {
+    if (step.backtracked && step.timeline == status.manifest.timeline)
+      history.last_backtrack = step.first_lsn.value();
+  }
+  return history;
+}
+
 compute::Mtr LogChanges(std::vector<Pager::Change> changes, compute::WriteWindow& window) {
   static const std::string kZeroPage(kTablePageBytes, '\0');
   compute::Mtr mtr(kTablePageBytes);

@@ -19,6 +19,7 @@ class SnapshotPages final : public PageSource {
       : database_(database), snapshot_(snapshot), misses_(misses) {}
 
   absl::StatusOr<std::vector<std::string>> Read(std::span<const PageId> pages) override;
+  VolumeHistory history() override;
 
  private:
   compute::Database& database_;

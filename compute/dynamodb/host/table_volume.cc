@@ -95,8 +95,8 @@ absl::Status TableVolume::DryRun(const Plan& plan) {
 
 void TableVolume::Write(QueuedWrite write) {
   if (database_->is_past())
-    return write.done(
-        Invalid("The past cannot be written; remove @LSN from the URL, or clone the volume"));
+    return write.done(Invalid(
+        "The past cannot be written, nor a backup; remove @LSN from the URL, or clone the volume"));
   // Writes fetch their pages side by side here, instead of one after the other in the queue.
   if (dry_runs_left_ > 0) {
     --dry_runs_left_;

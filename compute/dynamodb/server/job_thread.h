@@ -7,28 +7,29 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute/dynamodb/server/table_volumes.h"
+#include "compute/dynamodb/server/volume_site.h"
 #include "compute/dynamodb/tables/jobs.h"
 
 namespace hexad::dynamodb {
 
 class JobThread {
  public:
-  explicit JobThread(TableVolumes& volumes);
+  explicit JobThread(const VolumeSite::Parts& parts);
 
  private:
   struct DueJob {
     std::string volume;
-    std::shared_ptr<TableVolume> tables;
+    std::shared_ptr<VolumeSite> site;
     Job job;
   };
 
   void Run(const std::stop_token& stop);
-  std::vector<DueJob> FindDueJobs();
+  std::vector<DueJob> FindDueJobs(const std::stop_token& stop);
   bool Step(const DueJob& due);
   void Warn(const std::string& volume, const absl::Status& status);
 
-  TableVolumes& volumes_;
+  const VolumeSite::Parts parts_;
+  Instant next_cleanup_;
   Instant next_warning_;
   std::jthread thread_;
 };

@@ -1,5 +1,6 @@
 #include "compute/dynamodb/server/overview.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <map>
@@ -7,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/values/json_writer.h"
 #include "process/baton.h"
 #include "process/status_macros.h"
@@ -15,13 +17,19 @@ namespace hexad::dynamodb {
 namespace {
 
 absl::StatusOr<std::string> DescribeVolume(Store& store) {
-  ASSIGN_OR_RETURN(const Tree::Counts tables, store.tree(Store::kTables).ReadCounts());
-  return JsonWriter().Number("tables", tables.items).Finish();
+  ASSIGN_OR_RETURN(const auto tables, store.AllTables());
+  const auto paired =
+      std::ranges::count_if(tables, [&](const Table& table) { return IsPairedHere(store, table); });
+  return JsonWriter()
+      .Number("tables", tables.size())
+      .Number("global_tables", static_cast<uint64_t>(paired))
+      .Bool("throttle", store.pager().throttles())
+      .Finish();
 }
 
 }  // namespace
 
-std::string DescribeVolumes(TableVolumes& volumes, const AccessKey& key) {
+std::string DescribeVolumes(TableVolumes& volumes, Traffic& traffic, const AccessKey& key) {
   using Result = absl::StatusOr<std::string>;
   process::PassBaton();
   std::map<std::string, std::future<Result>> results;
@@ -43,7 +51,7 @@ std::string DescribeVolumes(TableVolumes& volumes, const AccessKey& key) {
 
     out.Raw(name,
             result.ok()
-                ? *result
+                ? JsonWriter().Merge(*result).Merge(traffic.DescribeHotKeys(name, "", 5)).Finish()
                 : JsonWriter().Text("error", std::string(result.status().message())).Finish());
   }
   return out.Finish();

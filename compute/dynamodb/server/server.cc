@@ -17,7 +17,9 @@
 #include "compute/dynamodb/server/job_thread.h"
 #include "compute/dynamodb/server/service.h"
 #include "compute/dynamodb/server/tls_context.h"
+#include "compute/host/cluster_client.h"
 #include "compute/io/clocks.h"
+#include "compute/io/grpc_node_calls.h"
 #include "compute/server/computes_file.h"
 #include "process/status_macros.h"
 
@@ -52,15 +54,18 @@ absl::StatusOr<std::vector<std::string>> WriterCandidates(const ServerOptions& o
 
 class AsioServer final : public Server, private Environment {
  public:
-  AsioServer(const ServerOptions& options, VolumeSource volumes, metrics::MetricsServer& metrics)
+  AsioServer(const ServerOptions& options, const VolumeSource& volumes,
+             metrics::MetricsServer& metrics)
       : page_waits_(metrics.Counter("hexad_dynamodb_page_waits_total",
                                     "Times that a volume's write queue waited for pages")),
         volumes_(volumes, *this),
+        traffic_(metrics),
+        cluster_(volumes.nodes),
+        registers_(std::make_shared<compute::GrpcNodeCalls>(volumes.nodes)),
         forwarder_(std::bind_front(WriterCandidates, options),
                    options.tls_dir.empty() ? "" : options.tls_dir + "/ca.crt"),
-        service_(
-            {volumes_, *this, authenticator_, forwarder_, [this] { return listener_.CheckTls(); }},
-            metrics),
+        service_({site_parts_, authenticator_, forwarder_, [this] { return listener_.CheckTls(); }},
+                 metrics),
         listener_(runners_->io(), std::bind_front(&Service::Handle, &service_),
                   compute::RandomNumber()) {}
 
@@ -79,7 +84,7 @@ class AsioServer final : public Server, private Environment {
       RETURN_IF_ERROR(listener_.UseTls(TlsContextLoader(options.tls_dir)));
     ASSIGN_OR_RETURN(const int port, listener_.Listen(options.address, has_keys));
     spdlog::info("DynamoDB on port {}", port);
-    jobs_.emplace(volumes_);
+    jobs_.emplace(site_parts_);
     return absl::OkStatus();
   }
 
@@ -103,6 +108,10 @@ class AsioServer final : public Server, private Environment {
   const std::unique_ptr<compute::Runners> runners_ =
       std::async(std::launch::async, StartBatchThreads).get();
   TableVolumes volumes_;
+  Traffic traffic_;
+  compute::ClusterClient cluster_;
+  compute::RegisterClient registers_;
+  const VolumeSite::Parts site_parts_{volumes_, *this, traffic_, cluster_, registers_};
   Authenticator authenticator_;
   Forwarder forwarder_;
   Service service_;
@@ -113,7 +122,7 @@ class AsioServer final : public Server, private Environment {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
-                                                      VolumeSource volumes,
+                                                      const VolumeSource& volumes,
                                                       metrics::MetricsServer& metrics) {
   if (options.address.empty()) return nullptr;
   auto server = std::make_unique<AsioServer>(options, volumes, metrics);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/io/cluster_nodes.h"
 #include "compute/server/open_volumes.h"
 #include "compute/server/replica_volumes.h"
 #include "metrics/metrics_server.h"
@@ -21,8 +22,9 @@ struct ServerOptions {
   std::string computes_file;
 };
 
-// Exactly one is set.
 struct VolumeSource {
+  std::shared_ptr<const compute::ClusterNodes> nodes;
+  // Exactly one is set.
   compute::OpenVolumes* opened = nullptr;
   compute::ReplicaVolumes* followed = nullptr;
 };
@@ -32,7 +34,7 @@ class Server {
  public:
   // Null if the options have no address.
   static absl::StatusOr<std::unique_ptr<Server>> Start(const ServerOptions& options,
-                                                       VolumeSource volumes,
+                                                       const VolumeSource& volumes,
                                                        metrics::MetricsServer& metrics);
   virtual ~Server() = default;
 };

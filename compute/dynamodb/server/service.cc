@@ -8,6 +8,7 @@
 #include "compute/dynamodb/server/overview.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/io/clocks.h"
+#include "process/baton.h"
 #include "process/status_macros.h"
 #include "quorum/base/check.h"
 
@@ -17,6 +18,23 @@ namespace {
 constexpr Duration kRetryFor = Duration::Seconds(5);
 constexpr Duration kRetryChecksFor = Duration::Millis(1500);
 constexpr Duration kRetryPause = Duration::Millis(20);
+
+// Each blocks one of the server's threads, and needs others to be free.
+constexpr int kMaxProcedures = 8;
+
+class VolumeLimiter final : public Limiter {
+ public:
+  VolumeLimiter(Traffic& traffic, std::string volume)
+      : traffic_(traffic), volume_(std::move(volume)) {}
+
+  absl::Status Admit(const Consumption& wanted, std::span<const Consumption> pending) override {
+    return traffic_.Admit(volume_, wanted, pending);
+  }
+
+ private:
+  Traffic& traffic_;
+  const std::string volume_;
+};
 
 std::string VolumeOf(std::string_view path) {
   if (path.starts_with('/')) path.remove_prefix(1);
@@ -38,7 +56,7 @@ absl::Status Authorize(const AccessKey& key, const std::string& volume, Permissi
 
 Service::Service(Parts parts, metrics::MetricsServer& metrics)
     : parts_(std::move(parts)),
-      traffic_(metrics),
+
       forwarded_(metrics.Counter("hexad_dynamodb_forwarded_total",
                                  "Requests that the writer answered for this compute")),
       denied_(metrics.Counter("hexad_dynamodb_unauthenticated_total",
@@ -101,12 +119,19 @@ void Service::Attempt(const SharedCall& call) {
 void Service::Run(const SharedCall& call) {
   const auto tables = parts_.volumes.Find(call->path);
   if (!tables.ok()) return Finish(call, tables.status());
-  Plan metered = [call, deadline = compute::MonotonicNow() +
-                                   kRetryFor](Store& store) -> absl::StatusOr<std::string> {
+  if (call->operation != nullptr && call->operation->procedure != nullptr &&
+      !(*tables)->database().is_past())
+    return Finish(call, RunProcedure(*call, *tables));
+  Plan metered = [this, call, deadline = compute::MonotonicNow() + kRetryFor](
+                     Store& store) -> absl::StatusOr<std::string> {
     // A client that has given up may have sent it again.
     if (compute::MonotonicNow() >= deadline)
       return absl::DeadlineExceededError("the write queue is stalled");
+    VolumeLimiter limiter(parts_.traffic, call->volume());
+    call->throttles = store.pager().throttles() && call->path == call->volume();
+    if (call->throttles) store.LimitWith(limiter);
     auto result = call->plan(store);
+
     call->consumed = std::move(store.consumed());
     return result;
   };
@@ -116,6 +141,21 @@ void Service::Run(const SharedCall& call) {
   INVARIANT(!parts_.volumes.is_replica());
   (*tables)->Write({std::make_shared<Plan>(std::move(metered)), std::move(done),
                     kind == Operation::Kind::kFreeingWrite});
+}
+
+absl::StatusOr<std::string> Service::RunProcedure(const Call& call,
+                                                  std::shared_ptr<TableVolume> tables) {
+  process::PassBaton();
+  VolumeSite site(parts_, call.path, std::move(tables));
+  absl::StatusOr<std::string> result =
+      absl::UnavailableError("too many operations on backups are under way");
+  if (++procedures_ <= kMaxProcedures) {
+    const absl::MutexLockMaybe lock(call.needs.kind == Operation::Kind::kRead ? nullptr
+                                                                              : &backups_mutex_);
+    result = call.operation->RunAt(site, call.request.body, RegionOf(call.request));
+  }
+  --procedures_;
+  return result;
 }
 
 void Service::Forward(const SharedCall& call) {
@@ -141,7 +181,7 @@ void Service::CheckHealth(const SharedCall& call) {
   if (is_signed && !is_writer) return Forward(call);
   if (is_writer ? !parts_.volumes.HoldsLease() : !parts_.forwarder.Writer().ok())
     return Finish(call, absl::UnavailableError("there is no writer with a quorum"));
-  Finish(call, is_signed ? DescribeVolumes(parts_.volumes, call->key) : "{}");
+  Finish(call, is_signed ? DescribeVolumes(parts_.volumes, parts_.traffic, call->key) : "{}");
 }
 
 void Service::Finish(const SharedCall& call, absl::StatusOr<std::string> result) {
@@ -158,7 +198,7 @@ void Service::Finish(const SharedCall& call, absl::StatusOr<std::string> result)
   response.had_effect = response.status == 200 && call->needs.kind != Operation::Kind::kRead;
   if (call->operation != nullptr)
     requests_.at({call->operation, response.status / 100})->Increment();
-  if (response.status < 500) traffic_.Count(call->volume(), call->consumed);
+  if (response.status < 500) parts_.traffic.Count(call->volume(), call->consumed, call->throttles);
   call->respond(std::move(response));
 }
 

@@ -14,8 +14,7 @@
 #include "compute/dynamodb/api/operations.h"
 #include "compute/dynamodb/server/authenticator.h"
 #include "compute/dynamodb/server/forwarder.h"
-#include "compute/dynamodb/server/table_volumes.h"
-#include "compute/dynamodb/server/traffic.h"
+#include "compute/dynamodb/server/volume_site.h"
 
 namespace hexad::dynamodb {
 
@@ -23,9 +22,7 @@ namespace hexad::dynamodb {
 class Service {
  public:
   using Respond = std::function<void(HttpResponse)>;
-  struct Parts {
-    TableVolumes& volumes;
-    Environment& environment;
+  struct Parts : VolumeSite::Parts {
     Authenticator& authenticator;
     Forwarder& forwarder;
     std::function<absl::Status()> check_tls;
@@ -47,6 +44,7 @@ class Service {
     Needs needs = {};
     Plan plan = {};
     std::vector<Consumption> consumed = {};  // by the plan's last run
+    bool throttles = false;                  // its volume, at that run
 
     std::string volume() const { return path.substr(0, path.find('@')); }
   };
@@ -55,17 +53,19 @@ class Service {
   absl::Status Prepare(Call& call) const;
   void Attempt(const SharedCall& call);
   void Run(const SharedCall& call);
+  absl::StatusOr<std::string> RunProcedure(const Call& call, std::shared_ptr<TableVolume> tables);
   void Forward(const SharedCall& call);
   void CheckHealth(const SharedCall& call);
   void Finish(const SharedCall& call, absl::StatusOr<std::string> result);
 
   const Parts parts_;
-  Traffic traffic_;
   // By operation and status class.
   std::map<std::pair<const Operation*, int>, prometheus::Counter*> requests_;
   prometheus::Counter& forwarded_;
   prometheus::Counter& denied_;
   std::atomic<bool> retries_ = true;
+  std::atomic<int> procedures_ = 0;  // under way
+  absl::Mutex backups_mutex_;        // so that no backup is deleted while its restore begins
 };
 
 }  // namespace hexad::dynamodb

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "compute/dynamodb/api/site.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/io/clocks.h"
 #include "process/baton.h"
@@ -79,11 +80,13 @@ absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::strin
     ASSIGN_OR_RETURN(const bool holds_tables, HoldsTables(**volume));
     if (!holds_tables) return absl::FailedPreconditionError("the volume holds no DynamoDB tables");
   }
-  if (at == std::string::npos)
-    volume = source_.opened->Serve(name, compute::MonotonicNow() + kOpenTimeout);
+  // A backup stays as it is, so not even its items expire.
+  const bool is_present = at == std::string::npos && !name.starts_with(kBackupPrefix);
+  if (is_present) volume = source_.opened->Serve(name, compute::MonotonicNow() + kOpenTimeout);
   RETURN_IF_ERROR(volume.status());
-  if (at == std::string::npos) return Wrap(name, *std::move(volume));
-  ASSIGN_OR_RETURN(auto past, AsOfCommit(*volume, Lsn(lsn)));
+  if (is_present) return Wrap(name, *std::move(volume));
+  ASSIGN_OR_RETURN(auto past,
+                   AsOfCommit(*volume, at == std::string::npos ? (*volume)->vdl() : Lsn(lsn)));
   return std::make_shared<TableVolume>(std::move(past), environment_);
 }
 
@@ -91,7 +94,7 @@ std::map<std::string, std::shared_ptr<TableVolume>> TableVolumes::Opened() {
   std::map<std::string, std::shared_ptr<TableVolume>> opened;
   if (is_replica()) return opened;
   for (const auto& [name, volume] : source_.opened->All()) {
-    if (volume->page_size() != kTablePageBytes ||
+    if (volume->page_size() != kTablePageBytes || name.starts_with(kBackupPrefix) ||
         volume->Status().mode == compute::VolumeMode::kFenced)
       continue;
     // Whoever uses an unreadable one gets its error.

@@ -17,7 +17,7 @@ namespace hexad::dynamodb {
 class TableVolumes {
  public:
   TableVolumes(VolumeSource source, Environment& environment)
-      : source_(source), environment_(environment) {}
+      : source_(std::move(source)), environment_(environment) {}
 
   bool is_replica() const { return source_.followed != nullptr; }
   bool is_writer() const { return !is_replica() && !source_.opened->is_standby(); }

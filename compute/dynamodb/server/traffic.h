@@ -1,4 +1,4 @@
-// Counts the capacity that requests consume.
+// Counts the capacity that requests consume: for the metrics, the hot keys and --throttle.
 #pragma once
 
 #include <map>
@@ -6,7 +6,8 @@
 #include <string>
 
 #include "absl/synchronization/mutex.h"
-#include "compute/dynamodb/tables/store.h"
+#include "compute/dynamodb/traffic/hot_keys.h"
+#include "compute/dynamodb/traffic/throttle.h"
 #include "metrics/metrics_server.h"
 #include "quorum/base/instant.h"
 
@@ -17,7 +18,11 @@ class Traffic {
  public:
   explicit Traffic(metrics::MetricsServer& metrics);
 
-  void Count(const std::string& volume, std::span<const Consumption> consumed);
+  void Count(const std::string& volume, std::span<const Consumption> consumed, bool throttles);
+  absl::Status Admit(const std::string& volume, const Consumption& wanted,
+                     std::span<const Consumption> pending);
+  // See Site.
+  std::string DescribeHotKeys(const std::string& volume, const std::string& table, size_t limit);
 
  private:
   struct Series {
@@ -32,6 +37,8 @@ class Traffic {
   prometheus::Family<prometheus::Counter>& family_;
   absl::Mutex mutex_;
   std::map<SeriesKey, Series> series_ ABSL_GUARDED_BY(mutex_);
+  HotKeys hot_keys_ ABSL_GUARDED_BY(mutex_);
+  Throttle throttle_ ABSL_GUARDED_BY(mutex_);
   Instant next_sweep_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -11,11 +11,6 @@
 namespace hexad::dynamodb {
 namespace {
 
-// Half of an MTR's limit, which leaves room for the rest of the commit and for one more item.
-constexpr size_t kMaxEditedBytes = size_t{32} << 20;
-
-uint64_t UnitsToWrite(size_t bytes) { return std::max<size_t>((bytes + 1023) / 1024, 1); }
-
 Tree::Counts CountsOf(const Item& item) { return {Exists(item) ? 1U : 0U, ItemSize(item)}; }
 
 // In whole seconds, rounded up.
@@ -58,16 +53,30 @@ absl::StatusOr<Item> ReadItem(Store& store, const Table& table, std::string_view
   return stored.has_value() ? DecodeItem(*stored) : Item();
 }
 
+absl::Status CheckIndexKeys(const Table& table, const ItemChange& change) {
+  for (const Index& index : table.indexes) {
+    const Item key = KeyOf(index.key, change.after);
+    if (key != KeyOf(index.key, change.before))
+      RETURN_IF_ERROR(EntryOf(table, index, change.key, key).status());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DropTable(Store& store, Table& table) {
+  if (table.stream.is_open()) RETURN_IF_ERROR(CloseStream(store, table));
+  for (const Index& index : table.indexes) RETURN_IF_ERROR(store.DropTree(index.root));
+  for (const PageId root : {table.root, table.pairing.feed, table.pairing.versions}) {
+    if (root != 0) RETURN_IF_ERROR(store.DropTree(root));
+  }
+  return store.EraseTable(table.name);
+}
+
 absl::StatusOr<uint64_t> UpdateIndex(Store& store, const Table& table, const Index& index,
                                      const ItemChange& change) {
   if (store.pager().edited_bytes() > kMaxEditedBytes)
     return Invalid("With its index entries, the request changes more than 32 MiB; split it");
   const auto old = EntryOf(table, index, change.key, change.before).value_or(std::nullopt);
-  const auto computed = EntryOf(table, index, change.key, change.after);
-  // An invalid key may stay as it was.
-  if (!computed.ok() && KeyOf(index.key, change.before) != KeyOf(index.key, change.after))
-    return computed.status();
-  const auto entry = computed.value_or(std::nullopt);
+  const auto entry = EntryOf(table, index, change.key, change.after).value_or(std::nullopt);
   const bool stays = old.has_value() && entry.has_value() && old->key == entry->key;
   if (stays && old->projection == entry->projection) return 0;
   const Tree::Counts removed = old.has_value() ? CountsOf(old->projection) : Tree::Counts();
@@ -101,7 +110,7 @@ absl::StatusOr<WriteUnits> ApplyChange(Store& store, const Table& table, const I
     ASSIGN_OR_RETURN(const uint64_t used, UpdateIndex(store, table, index, change));
     if (used > 0 && index.kind != Index::Kind::kExpiry) units[index.name] = used;
   }
-  if (table.stream.is_open())
+  if (table.stream.is_open() && !table.is_loading())
     RETURN_IF_ERROR(
         StreamLog(store, table.stream).Append(EventOf(change), change.before, change.after));
   return units;

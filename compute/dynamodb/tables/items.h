@@ -12,6 +12,11 @@
 
 namespace hexad::dynamodb {
 
+// Half of an MTR's limit, which leaves room for the rest of the commit and for one more item.
+inline constexpr size_t kMaxEditedBytes = size_t{32} << 20;
+// A batch begins no further item beyond this, so none of its items fails halfway.
+inline constexpr size_t kMaxBatchEditedBytes = kMaxEditedBytes / 2;
+
 struct ItemChange {
   std::string key;  // in the table's tree
   Item before = {};
@@ -30,6 +35,13 @@ absl::StatusOr<std::optional<IndexEntry>> EntryOf(const Table& table, const Inde
                                                   std::string_view table_key, const Item& item);
 
 absl::StatusOr<Item> ReadItem(Store& store, const Table& table, std::string_view key);
+// Refuses a new index key that is invalid. Where nobody checks, such an item stays out of that index.
+absl::Status CheckIndexKeys(const Table& table, const ItemChange& change);
+
+// Closes its stream. A job frees its pages.
+absl::Status DropTable(Store& store, Table& table);
+
+inline uint64_t UnitsToWrite(size_t bytes) { return bytes == 0 ? 1 : (bytes + 1023) / 1024; }
 // Capacity units by index; the table's own have an empty name.
 using WriteUnits = std::map<std::string, uint64_t>;
 // REQUIRES: `change.before` is what the table has.

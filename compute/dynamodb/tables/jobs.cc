@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/tables/items.h"
 #include "compute/dynamodb/tables/stream_log.h"
 #include "compute/dynamodb/tables/tokens.h"
@@ -13,7 +14,6 @@
 namespace hexad::dynamodb {
 namespace {
 
-constexpr size_t kMaxStepBytes = size_t{4} << 20;
 // As on AWS: an older time is more likely a mistake, such as a duration.
 constexpr uint64_t kMaxOverdueSeconds = uint64_t{5} * 365 * 24 * 3600;
 
@@ -24,8 +24,7 @@ absl::StatusOr<bool> FillIndex(Store& store, Table table, size_t limit) {
   for (const auto& [key, value] : entries) {
     ItemChange change{key};
     ASSIGN_OR_RETURN(change.after, DecodeItem(value));
-    if (EntryOf(table, *index, key, change.after).ok())
-      RETURN_IF_ERROR(UpdateIndex(store, table, *index, change).status());
+    RETURN_IF_ERROR(UpdateIndex(store, table, *index, change).status());
   }
   index->is_filling = !entries.empty();
   index->filled_to = entries.empty() ? "" : entries.back().key + '\0';
@@ -35,7 +34,7 @@ absl::StatusOr<bool> FillIndex(Store& store, Table table, size_t limit) {
 
 absl::StatusOr<bool> ExpireItems(Store& store, const Table& table, size_t limit) {
   const Index* index = table.expiry();
-  if (index == nullptr) return false;
+  if (index == nullptr || table.is_loading()) return false;
   const uint64_t now = store.now_ms() / 1000;
   const KeyRange due{OrderedInteger(now - std::min(now, kMaxOverdueSeconds)),
                      OrderedInteger(now + 1)};
@@ -48,7 +47,10 @@ absl::StatusOr<bool> ExpireItems(Store& store, const Table& table, size_t limit)
     ASSIGN_OR_RETURN(const auto expected, EntryOf(table, *index, change.key, change.before));
     if (!expected.has_value() || expected->key != entry.key) return DamagedPage(index->root);
     RETURN_IF_ERROR(ApplyChange(store, table, change).status());
-    if (store.pager().edited_bytes() > kMaxStepBytes) break;
+    if (table.pairing.exists())
+      RETURN_IF_ERROR(
+          ChangeFeed(store, table).Record(change.key, change.before, /*is_deleted=*/true));
+    if (store.is_step_full()) break;
   }
   return !entries.empty();
 }
@@ -62,8 +64,15 @@ absl::StatusOr<bool> FreeDroppedPages(Store& store, size_t limit) {
   for (size_t step = 0; step < limit; ++step) {
     ASSIGN_OR_RETURN(const bool is_gone, store.tree(root).DropSome());
     if (is_gone) return dropped.Erase(first.front().key);
-    if (store.pager().edited_bytes() > kMaxStepBytes) break;
+    if (store.is_step_full()) break;
   }
+  return true;
+}
+
+absl::StatusOr<bool> TrimChanges(Store& store, const Table& table, size_t limit) {
+  if (!table.pairing.exists()) return false;
+  if (IsPairedHere(store, table)) return ChangeFeed(store, table).Trim(limit);
+  RETURN_IF_ERROR(Unpair(store, table));
   return true;
 }
 
@@ -77,21 +86,20 @@ absl::StatusOr<bool> IdleIfGone(const absl::Status& error) {
 
 absl::StatusOr<std::vector<Job>> ListJobs(Store& store) {
   std::vector<Job> jobs = {{Job::Kind::kFreePages}, {Job::Kind::kTrimTokens}};
-  const auto add_table = [&](std::string_view name,
-                             std::string_view stored) -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(const Table table, DecodeTable(stored));
-    if (std::ranges::any_of(table.indexes, &Index::is_filling))
-      jobs.push_back({Job::Kind::kFillIndex, std::string(name)});
-    if (table.expiry() != nullptr) jobs.push_back({Job::Kind::kExpireItems, std::string(name)});
-    return true;
-  };
   const auto add_stream = [&](std::string_view key,
                               std::string_view /*stored*/) -> absl::StatusOr<bool> {
     jobs.push_back({Job::Kind::kTrimStream, std::string(key)});
     return true;
   };
   RETURN_IF_ERROR(store.pager().CheckFormat());
-  RETURN_IF_ERROR(store.tree(Store::kTables).Scan({}, add_table).status());
+  ASSIGN_OR_RETURN(const std::vector<Table> tables, store.AllTables());
+  for (const Table& table : tables) {
+    if (std::ranges::any_of(table.indexes, &Index::is_filling))
+      jobs.push_back({Job::Kind::kFillIndex, table.name});
+    if (table.expiry() != nullptr) jobs.push_back({Job::Kind::kExpireItems, table.name});
+    if (table.pairing.exists()) jobs.push_back({Job::Kind::kTrimChanges, table.name});
+    if (table.load.kind == Load::Kind::kRestore) jobs.push_back({Job::Kind::kRestore, table.name});
+  }
   RETURN_IF_ERROR(store.tree(Store::kStreams).Scan({}, add_stream).status());
   return jobs;
 }
@@ -104,8 +112,10 @@ absl::StatusOr<bool> RunJobStep(Store& store, const Job& job, size_t limit) {
     const auto stream = FindStream(store, job.subject);
     return stream.ok() ? StreamLog(store, *stream).Trim(limit) : IdleIfGone(stream.status());
   }
-  const auto table = store.FindTable(job.subject);
+  const auto table = store.FindAnyTable(job.subject);
   if (!table.ok()) return IdleIfGone(table.status());
+  if (job.kind == Job::Kind::kRestore) return false;
+  if (job.kind == Job::Kind::kTrimChanges) return TrimChanges(store, **table, limit);
   return job.kind == Job::Kind::kFillIndex ? FillIndex(store, **table, limit)
                                            : ExpireItems(store, **table, limit);
 }

@@ -12,7 +12,15 @@
 namespace hexad::dynamodb {
 
 struct Job {
-  enum class Kind : uint8_t { kFillIndex, kExpireItems, kTrimStream, kTrimTokens, kFreePages };
+  enum class Kind : uint8_t {
+    kFillIndex,
+    kExpireItems,
+    kTrimStream,
+    kTrimTokens,
+    kFreePages,
+    kTrimChanges,
+    kRestore,  // its steps need another volume: api/backups/restore.h
+  };
 
   Kind kind = Kind::kFreePages;
   std::string subject = {};  // a table's name or a stream's key

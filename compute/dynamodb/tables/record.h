@@ -1,6 +1,7 @@
 // Stores a struct as its fields in order. The struct lists them in `static auto Fields(auto& self)`.
 // Numbers are varints. Strings, lists and structs begin with their length, so a later format can append
-// fields to a struct: those that a stored one lacks keep their defaults.
+// fields to a struct: those that a stored one lacks keep their defaults. With `FieldsInUse()`, a struct
+// stores only so many, which earlier releases can then read.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +20,15 @@ void EncodeField(const T& field, std::string& out) {
   if constexpr (std::is_scalar_v<T>) {
     AppendVarint(out, static_cast<uint64_t>(field));
   } else if constexpr (requires { T::Fields(field); }) {
-    AppendVarint(out, std::tuple_size_v<decltype(T::Fields(field))>);
-    std::apply([&](const auto&... members) { (EncodeField(members, out), ...); }, T::Fields(field));
+    size_t left = std::tuple_size_v<decltype(T::Fields(field))>;
+    if constexpr (requires { field.FieldsInUse(); }) left = field.FieldsInUse();
+    AppendVarint(out, left);
+    const auto encode = [&](const auto& member) {
+      if (left == 0) return;
+      --left;
+      EncodeField(member, out);
+    };
+    std::apply([&](const auto&... members) { (encode(members), ...); }, T::Fields(field));
   } else if constexpr (std::is_same_v<T, std::string>) {
     AppendVarint(out, field.size());
     out += field;

@@ -38,6 +38,7 @@ absl::StatusOr<std::string> Store::Run(
     absl::FunctionRef<absl::StatusOr<std::string>(Store&)> request) {
   RETURN_IF_ERROR(pager_.CheckFormat());
   consumed_.clear();
+  limiter_ = nullptr;
   auto result = request(*this);
   if (result.ok()) {
     pager_.Keep();
@@ -48,7 +49,33 @@ absl::StatusOr<std::string> Store::Run(
   return result;
 }
 
+absl::Status Store::Admit(const Table& table, const std::string& index, bool is_write,
+                          const Item& key) {
+  return limiter_ == nullptr
+             ? absl::OkStatus()
+             : limiter_->Admit(Consumption::Of(table, index, is_write, key), consumed_);
+}
+
+absl::StatusOr<std::vector<Table>> Store::AllTables() {
+  std::vector<Table> all;
+  const auto add = [&all](std::string_view /*name*/,
+                          std::string_view stored) -> absl::StatusOr<bool> {
+    ASSIGN_OR_RETURN(all.emplace_back(), DecodeTable(stored));
+    return true;
+  };
+  RETURN_IF_ERROR(tree(kTables).Scan({}, add).status());
+  return all;
+}
+
 absl::StatusOr<const Table*> Store::FindTable(const std::string& name) {
+  ASSIGN_OR_RETURN(const Table* table, FindAnyTable(name));
+  if (!table->is_loading()) return table;
+  return ApiError(
+      kNotFoundError,
+      Concat("Table ", name, " is still being filled; wait until its TableStatus is ACTIVE"));
+}
+
+absl::StatusOr<const Table*> Store::FindAnyTable(const std::string& name) {
   if (const auto known = tables_.find(name); known != tables_.end()) return &known->second;
   ASSIGN_OR_RETURN(const std::optional<std::string> stored, tree(kTables).Get(name));
   if (!stored.has_value())

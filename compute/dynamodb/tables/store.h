@@ -8,18 +8,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/tables/consumption.h"
 #include "compute/dynamodb/tables/table.h"
 #include "compute/dynamodb/tree/tree.h"
 
 namespace hexad::dynamodb {
-
-// Capacity units, by AWS's rules.
-struct Consumption {
-  std::string table;
-  std::string index;  // empty: the table itself
-  bool is_write = false;
-  double units = 0;
-};
 
 class Store {
  public:
@@ -53,9 +46,18 @@ class Store {
   uint32_t tag() const { return tag_; }
   // By the present request.
   std::vector<Consumption>& consumed() { return consumed_; }
+  // For the present request.
+  void LimitWith(Limiter& limiter) { limiter_ = &limiter; }
+  bool is_limited() const { return limiter_ != nullptr; }
+  absl::Status Admit(const Table& table, const std::string& index, bool is_write, const Item& key);
+  // Background work has changed enough for one commit.
+  bool is_step_full() const { return pager_.edited_bytes() > size_t{4} << 20; }
 
   // Valid until the request ends, or saves or erases that table.
   absl::StatusOr<const Table*> FindTable(const std::string& name);
+  // Also one that is still being filled.
+  absl::StatusOr<const Table*> FindAnyTable(const std::string& name);
+  absl::StatusOr<std::vector<Table>> AllTables();
   absl::Status SaveTable(const Table& table);
   absl::Status EraseTable(const std::string& name);
   // A job frees its pages. REQUIRES: nothing refers to it any more.
@@ -66,6 +68,7 @@ class Store {
   const uint64_t now_ms_;
   const uint32_t tag_;
   std::vector<Consumption> consumed_;
+  Limiter* limiter_ = nullptr;
   std::map<std::string, Table> tables_;  // a cache of kTables
 };
 

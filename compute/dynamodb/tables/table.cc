@@ -9,6 +9,11 @@
 
 namespace hexad::dynamodb {
 
+const PeerRegion* Pairing::FindPeer(std::string_view name) const {
+  const auto found = std::ranges::find(peers, name, &PeerRegion::region);
+  return found == peers.end() ? nullptr : &*found;
+}
+
 const Index* Table::FindIndex(std::string_view index_name) const {
   const auto found = std::ranges::find(indexes, index_name, &Index::name);
   return found == indexes.end() ? nullptr : &*found;

@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kFormatAt = 8;
 constexpr size_t kPageCountAt = 12;
 constexpr size_t kFirstTrunkAt = 16;
+constexpr size_t kThrottlesAt = 20;
 // In a trunk, which lists free pages.
 constexpr uint32_t kTrunkKind = 3;
 constexpr size_t kNextTrunkAt = 4;
@@ -43,6 +44,9 @@ absl::Status Pager::CheckFormat() {
   if (LoadLe<uint32_t>(header->data() + kFormatAt) == kTablesFormat) return absl::OkStatus();
   return absl::FailedPreconditionError("a newer release wrote this volume's tables; upgrade Hexad");
 }
+
+bool Pager::throttles() const { return pages_.at(0)[kThrottlesAt] != 0; }
+void Pager::set_throttles(bool throttles) { SetField(0, kThrottlesAt, throttles ? 1 : 0); }
 
 absl::Status Pager::Load(std::span<const PageId> pages) {
   std::vector<PageId> missing;

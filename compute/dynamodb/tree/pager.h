@@ -20,12 +20,20 @@ inline constexpr uint32_t kTablesFormat = 1;
 
 absl::Status DamagedPage(PageId page);
 
+// A clone, restore, promotion or recovery has another timeline.
+struct VolumeHistory {
+  uint64_t timeline = 0;
+  uint64_t last_backtrack = 0;  // the first LSN after it
+};
+
 // One snapshot of a volume.
 class PageSource {
  public:
   virtual ~PageSource() = default;
   // In the order of `pages`, each of kTablePageBytes. A page that was never written is zeros.
   virtual absl::StatusOr<std::vector<std::string>> Read(std::span<const PageId> pages) = 0;
+  // As of the snapshot, or later.
+  virtual VolumeHistory history() { return {}; }
 };
 
 // Pointers to pages stay valid until TakeChanges. A free page is zeros, unless it lists free pages.
@@ -43,6 +51,10 @@ class Pager {
   void Format();
   // FAILED_PRECONDITION unless the volume holds tables in a known format.
   absl::Status CheckFormat();
+  // The volume's setting. REQUIRES: CheckFormat has succeeded.
+  bool throttles() const;
+  void set_throttles(bool throttles);
+  VolumeHistory history() { return source_.history(); }
 
   // Reads those that are missing, in one call.
   absl::Status Load(std::span<const PageId> pages);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include "compute/dynamodb/tree/large_value.h"
@@ -83,6 +84,22 @@ absl::StatusOr<std::optional<std::string>> Tree::Get(std::string_view key) {
   if (!leaf.IsAt(key)) return std::nullopt;
   ASSIGN_OR_RETURN(std::string value, ReadCellValue(pager_, leaf.node.At(leaf.index)));
   return value;
+}
+
+absl::Status Tree::Prefetch(std::span<const std::string> keys) {
+  using Level = std::map<PageId, std::vector<std::string_view>>;
+  Level level = {{root_, {keys.begin(), keys.end()}}};
+  for (size_t depth = 0; !level.empty(); ++depth) {
+    std::vector<PageId> pages;
+    for (const auto& [page, below] : level) pages.push_back(page);
+    RETURN_IF_ERROR(pager_.Load(pages));
+    for (const auto& [page, below] : std::exchange(level, {})) {
+      ASSIGN_OR_RETURN(const Node node, ReadNode(page, depth));
+      if (node.is_leaf()) break;
+      for (const std::string_view key : below) level[node.ChildAt(node.Find(key))].push_back(key);
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> Tree::Scan(KeyRange range, Visitor visit) {

@@ -49,6 +49,8 @@ class Tree {
   Tree(Pager& pager, PageId root) : pager_(pager), root_(root) {}
 
   absl::StatusOr<std::optional<std::string>> Get(std::string_view key);
+  // Loads the nodes of these keys, with one call for each level.
+  absl::Status Prefetch(std::span<const std::string> keys);
   // Returns false if the visitor stopped it.
   absl::StatusOr<bool> Scan(KeyRange range, Visitor visit);
   // From the second entry on, it stops early if the values exceed a megabyte.

@@ -34,6 +34,8 @@ inline constexpr std::string_view kValidationError = "ValidationException";
 inline constexpr std::string_view kConditionError = "ConditionalCheckFailedException";
 inline constexpr std::string_view kNotFoundError = "ResourceNotFoundException";
 inline constexpr std::string_view kDeniedError = "AccessDeniedException";
+inline constexpr std::string_view kInUseError = "ResourceInUseException";
+inline constexpr std::string_view kThrottledError = "ProvisionedThroughputExceededException";
 inline constexpr std::string_view kLimitError = "LimitExceededException";
 
 template <class... Parts>

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 
 #include "compute/dynamodb/values/error.h"
 
@@ -46,6 +47,12 @@ absl::Status Json::Parse(std::string_view text, absl::FunctionRef<absl::Status(J
 
 bool Json::boolean(bool fallback) const {
   return kind_ == Kind::kBoolean ? JsonElement::Of(*this).get_bool().value_unsafe() : fallback;
+}
+
+int64_t Json::millionths() const {
+  if (kind_ != Kind::kNumber) return 0;
+  return std::llround(std::clamp(JsonElement::Of(*this).get_double().value_unsafe(), -9e9, 9e9) *
+                      1e6);
 }
 
 int64_t Json::integer(int64_t fallback) const {

@@ -24,6 +24,8 @@ class Json {
   Kind kind() const { return kind_; }
   explicit operator bool() const { return kind_ != Kind::kAbsent; }
   bool boolean(bool fallback = false) const;
+  // Rounds, and saturates.
+  int64_t millionths() const;
   // Truncates a fraction, and saturates.
   int64_t integer(int64_t fallback = 0) const;
   std::string_view text(std::string_view fallback = {}) const;

@@ -27,6 +27,7 @@ class JsonWriter {
   // Adds the members of another writer's result.
   JsonWriter& Merge(std::string_view object);
 
+  size_t size() const { return text_.size(); }
   // Large numbers make JSON up to 45 times an item's size, so responses also need a bound of their own.
   bool IsFull() const { return text_.size() > size_t{32} << 20; }
   // Ends whatever is open.

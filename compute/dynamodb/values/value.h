@@ -14,6 +14,10 @@ namespace hexad::dynamodb {
 inline constexpr size_t kMaxItemBytes = size_t{400} << 10;
 inline constexpr size_t kMaxItemDepth = 32;
 
+constexpr bool IsAttributeName(std::string_view name) {
+  return !name.empty() && name.size() <= 65535;
+}
+
 // These numbers are stored.
 enum class Type : uint8_t {
   kString,

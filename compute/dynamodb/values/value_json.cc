@@ -12,8 +12,6 @@
 namespace hexad::dynamodb {
 namespace {
 
-constexpr size_t kMaxNameBytes = 65535;
-
 Json::Kind JsonKindOf(Type type) {
   if (IsOrdered(type)) return Json::Kind::kString;
   if (IsScalar(type)) return Json::Kind::kBoolean;
@@ -55,7 +53,7 @@ absl::StatusOr<Value> ParseContents(Type type, Json json) {
                      IsSet(type) ? ParseContents(ElementType(type), element) : ParseValue(element));
   }
   for (const auto& [name, member] : json.members()) {
-    if (name.empty() || name.size() > kMaxNameBytes)
+    if (!IsAttributeName(name))
       return Invalid("An attribute name has 1 to 65535 bytes, not ", name.size());
     ASSIGN_OR_RETURN(value.elements.emplace_back(), ParseValue(member));
     value.elements.back().name = name;

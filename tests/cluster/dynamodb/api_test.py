@@ -4,10 +4,11 @@ from item_cases import ItemCases
 from model_cases import ModelCases
 from notation import TablesTest
 from range_cases import RangeCases
+from statement_cases import StatementCases
 from table_cases import TableCases
 
 
-class ApiTest(ItemCases, RangeCases, TableCases, ModelCases, TablesTest):
+class ApiTest(ItemCases, RangeCases, StatementCases, TableCases, ModelCases, TablesTest):
     def test_documented_behaviour(self):
         for check in self.checks():
             with self.subTest(check.__name__):

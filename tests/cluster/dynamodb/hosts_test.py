@@ -87,6 +87,12 @@ class Hosts(HostedTest):
         self.wait_for("the new certificate", lambda: ssl.get_server_certificate((HOSTS[0], 8000)) != certificate)
         branch.put_item(TableName="orders", Item=KEY)
         self.assertEqual(error_of(shop.put_item, TableName="orders", Item=KEY), "AccessDeniedException")
+        self.assertEqual(shop.execute_statement(Statement="SELECT * FROM orders")["Items"], [])
+        self.assertEqual(error_of(shop.execute_statement, Statement="DELETE FROM orders WHERE id = 'a'"),
+                         "AccessDeniedException")
+        backup = branch.create_backup(TableName="orders", BackupName="first")["BackupDetails"]["BackupArn"]
+        self.assertEqual(error_of(shop.describe_backup, BackupArn=backup), "BackupNotFoundException")
+        branch.delete_backup(BackupArn=backup)
         self.assertEqual(error_of(other.list_tables), "AccessDeniedException")
         (self.scratch / self.roles()[1] / "etc/hexad/dynamodb/keys").write_text(f"ci {SECRET} reed shop")
         self.wait_for("the report", lambda: "keys:1: expected" in str(self.json("status")["dynamodb_problems"]))

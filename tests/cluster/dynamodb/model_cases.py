@@ -8,15 +8,15 @@ import botocore.session
 
 from notation import INVALID, MALFORMED
 
-SUPPORTED_OPERATIONS = 24
-MIN_PROBES = 770  # the oldest model gives 774; fewer mean that Hexad began to ignore a member
+SUPPORTED_OPERATIONS = 38
+MIN_PROBES = 1100  # the oldest model gives 1,104; fewer mean that Hexad began to ignore a member
 COMPLAINT = "(is required|must be at (least|most)|must be one of|must match the pattern)"
 # Deliberate differences: the end of a member's path, and the constraints that replace the model's.
 EXCEPTIONS = {
     # Newer models allow 1 to 1,024 characters, for an ARN. A name still has 3 to 255.
     r"\.TableName|RequestItems\.key": {"min": 3, "max": 255, "pattern": True},
     # Older models have no multi-attribute keys, and newer ones have no maximum.
-    r"(GlobalSecondaryIndexes\.member|Create)\.KeySchema": {"max": 8},
+    r"(GlobalSecondaryIndex(es|Override)\.member|Create)\.KeySchema": {"max": 8},
     # Only older models require it.
     r"GlobalSecondaryIndexUpdates\.member\.Update": {"required": ["IndexName"]},
 }

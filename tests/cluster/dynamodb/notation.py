@@ -103,7 +103,7 @@ class TablesTest(ClusterTest):
         return [getattr(self, name) for name in dir(self) if name.startswith("check_")]
 
     def send(self, operation, **request):
-        has_table = not re.search("Batch|Transact|List|Resource|Stream|Shard|Records", operation)
+        has_table = not re.search("Batch|Transact|List|Resource|Stream|Shard|Records|Execute", operation)
         error, response = self.client.attempt(operation, **({"TableName": self.table} if has_table else {}) | request)
         return error, with_sorted_sets(response)
 

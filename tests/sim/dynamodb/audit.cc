@@ -91,6 +91,8 @@ absl::Status AuditTables(Store& store) {
   for (const auto& [name, stored] : tables) {
     ASSIGN_OR_RETURN(const Table table, DecodeTable(stored));
     ASSIGN_OR_RETURN(const Entries items, ReadAndCount(store.tree(roots.emplace_back(table.root))));
+    if (table.pairing.exists())
+      roots.insert(roots.end(), {table.pairing.feed, table.pairing.versions});
     for (const Index& index : table.indexes) {
       RETURN_IF_ERROR(AuditIndex(store, table, index, items));
       roots.push_back(index.root);

@@ -302,6 +302,8 @@ sim::Verdict RunAllParts(uint64_t seed, const sim::World::Narrate& narrate,
   sim::StandaloneRun run("I32 dynamodb", narrate);
   RunTree(seed, run);
   TablesWorld(seed, run, counts).Run();
+  RunRegions(seed, run, counts);
+  RunRestores(seed, run, counts);
   return run.verdict();
 }
 

@@ -34,7 +34,7 @@ constexpr int64_t kSecondUs = 1'000'000;
 void AddLeaves(const CLI::App& app, const std::string& prefix, std::vector<std::string>& paths) {
   for (const CLI::App* command : app.get_subcommands({})) {
     const std::string path = prefix + command->get_name();
-    if (command->get_subcommands({}).empty()) paths.push_back(path);
+    if (command->get_require_subcommand_min() == 0) paths.push_back(path);
     AddLeaves(*command, path + " ", paths);
   }
 }

@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
+#include "compute/dynamodb/api/site.h"
+#include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/tables/record.h"
 #include "compute/dynamodb/tables/stream_log.h"
 #include "compute/dynamodb/values/error.h"
@@ -25,7 +27,8 @@ TEST(DynamodbFormat, ItemsAndKeysHaveTheDocumentedBytes) {
 TEST(DynamodbFormat, RecordsKeepTheOrderOfTheirFields) {
   const KeySchema key = {{"k", Type::kBinary, true}};
   const Index index{Index::Kind::kLocal, "i", {}, true, {"a"}, {3, 4}, 5, false, "f"};
-  const Table table{"t", 1, key, 2, {index}, {"s", 6, 7, {}, true, false, 8}, {9, 10}, true, "c"};
+  const Table table{"t",     1,    key, 2,     {index}, {"s", 6, 7, {}, true, false, 8},
+                    {9, 10}, true, "c", false, {},      {}};
   EXPECT_EQ(
       BytesToHexString(EncodeRecord(table)),
       "090174010103016b020102010901016900010101610203040500016607017306070001000802090a010163");
@@ -57,6 +60,20 @@ TEST(DynamodbFormat, NumbersAddAndSortLikeIntegers) {
     ASSERT_EQ(AddNumbers(number(a), NegateNumber(number(b))).value(), number(a - b));
     ASSERT_EQ(ParseNumber(FormatNumber(number(a))).value(), number(a));
   }
+}
+
+TEST(DynamodbFormat, GlobalTablesAndBackups) {
+  const auto hex = [](const auto& record) { return absl::BytesToHexString(EncodeRecord(record)); };
+  Table table;
+  table.hides_hot_keys = true;
+  table.load = {Load::Kind::kSeedChanges, "a", "b", "c"};
+  table.pairing = {"d", 1, 2, 3, 4, {{"e", 5, 6, 7}}};
+  const std::string first_fields = hex(Table()).substr(2);
+  EXPECT_EQ(hex(table),
+            "0c" + first_fields + "01" + "0404016101620163" + "0601640102030401040165050607");
+  EXPECT_EQ(hex(Version{{1, "a"}, 2, "b"}), "0302010161020162");
+  EXPECT_EQ(hex(FeedHead{1, 2, 3}), "03010203");
+  EXPECT_EQ(hex(Backup{"a", "b", true, 2, {}, 3, 4}), "0701610162010209" + first_fields + "0304");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// hexad dynamodb [VOLUME]: serves DynamoDB's API, and prints the environment for its clients.
+// hexad dynamodb, which serves the API and prints its clients' environment, and its subcommands.
 #pragma once
 
 #include <CLI/App.hpp>

@@ -1,0 +1,177 @@
+#include "cli/dynamodb/commands.h"
+
+#include <functional>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <vector>
+
+#include "cli/dynamodb/import.h"
+#include "cli/dynamodb/join_regions.h"
+#include "cli/dynamodb/remove_region.h"
+#include "cli/dynamodb/tables_client.h"
+#include "cli/dynamodb/top.h"
+#include "control/base/paste.h"
+#include "launcher/dynamodb/addresses.h"
+#include "launcher/dynamodb/serve_tables.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+// Those of the other hosts, and of the replicas.
+std::vector<std::string> OtherUrls(const launcher::ClusterRecord& record,
+                                   const dynamodb::ApiAccess& access, const std::string& volume) {
+  std::vector<std::string> urls = access.addresses;
+  for (const auto& [process, address] : record.dynamodb) {
+    if (record.FindReplica(process) != nullptr) urls.push_back(address);
+  }
+  for (std::string& url : urls) url = access.Url(url, volume);
+  return urls;
+}
+
+// The standard output is a shell script, so progress goes to the standard error.
+absl::Status RunDynamodb(const Session& session, const std::string& volume,
+                         std::optional<bool> throttles) {
+  ASSIGN_OR_RETURN(const launcher::Launcher opened, session.OpenCluster());
+  launcher::LauncherOptions options = opened.options();
+  options.say = [](const std::string& line) { std::cerr << line << "\n"; };
+  launcher::Launcher launcher(opened.dir(), options);
+  ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher, volume));
+  ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, launcher::DynamodbAccessOf(launcher.dir()));
+  if (throttles.has_value()) {
+    dynamodb::ApiClient api(access, volume);
+    RETURN_IF_ERROR(CallTables(api, "HexadUpdateThrottling", {{"Enabled", *throttles}}).status());
+  }
+  std::vector<std::string> others = OtherUrls(launcher.record(), access, volume);
+  std::erase(others, url);
+  const bool has_tls = !access.ca_file.empty();
+  if (session.json) {
+    session.Print({{"volume", volume},
+                   {"url", url},
+                   {"other_urls", others},
+                   {"access_key_id", access.key_id},
+                   {"secret_access_key", access.secret},
+                   {"ca_file", has_tls ? nlohmann::ordered_json(access.ca_file) : nullptr}});
+    return absl::OkStatus();
+  }
+  const std::string ca = control::Quoted(access.ca_file);
+  std::cout << "export AWS_ENDPOINT_URL_DYNAMODB=" << url << "\n"
+            << "export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=" << url << "\n"
+            << "export AWS_ACCESS_KEY_ID=" << access.key_id
+            << " AWS_SECRET_ACCESS_KEY=" << access.secret << "\n"
+            << "export AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1\n";
+  if (has_tls) std::cout << "export AWS_CA_BUNDLE=" << ca << " NODE_EXTRA_CA_CERTS=" << ca << "\n";
+  for (const std::string& other : others)
+    std::cout << (has_tls ? "# Also at:  " : "# Replica:  ") << other << "\n";
+  std::cout << "# Try:  aws dynamodb list-tables --endpoint-url " << url << "\n";
+  return absl::OkStatus();
+}
+
+using VolumeName = std::shared_ptr<std::string>;
+
+CLI::App* WithVolume(CLI::App* command, const VolumeName& volume) {
+  command->fallthrough()
+      ->add_option("--volume", *volume, "Volume name (default: dynamodb)")
+      ->type_name("NAME");
+  return command;
+}
+
+void AddImport(CLI::App& verb, Session& session, const VolumeName& volume) {
+  CLI::App* command = WithVolume(
+      verb.add_subcommand("import", "Create a table from an export in DynamoDB JSON"), volume);
+  const auto options = std::make_shared<ImportOptions>();
+  command->add_option("TABLE", options->table, "Name of the new table")->required();
+  command->add_option("DIR", options->path, "The export's directory, or one of its data files")
+      ->required();
+  command
+      ->add_option("--key", options->key,
+                   "Partition key and optional sort key, with type S, N or B")
+      ->type_name("NAME:TYPE")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command
+      ->add_option("--definition", options->definition_file,
+                   "Output of aws dynamodb describe-table, for keys, indexes and stream")
+      ->type_name("FILE")
+      ->excludes("--key");
+  command->callback([&session, volume, options] {
+    session.run = [&session, volume, options] { return RunImport(session, *volume, *options); };
+  });
+}
+
+void AddTop(CLI::App& verb, Session& session, const VolumeName& volume) {
+  CLI::App* command = WithVolume(
+      verb.add_subcommand("top", "Show the hottest partition keys of the last minute or two"),
+      volume);
+  const auto options = std::make_shared<TopOptions>();
+  command->add_option("TABLE", options->table, "Only this table (default: all)");
+  command->add_option("--limit", options->limit, "Number of keys")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  command->add_flag("--watch", options->watch, "Refresh every second until Ctrl-C");
+  command->callback([&session, volume, options] {
+    session.run = [&session, volume, options] { return RunTop(session, *volume, *options); };
+  });
+}
+
+void AddReplicate(CLI::App& verb, Session& session, const VolumeName& volume) {
+  struct Options {
+    std::string table;
+    std::vector<std::string> with;
+    std::string remove;
+    bool stop = false;
+  };
+  CLI::App* command = WithVolume(
+      verb.add_subcommand("replicate", "Replicate a table between clusters that all accept writes"),
+      volume);
+  const auto options = std::make_shared<Options>();
+  CLI::Option* table = command->add_option("TABLE", options->table,
+                                           "Table name (default for --stop and --remove: all)");
+  command->add_option("--with", options->with, "Directory of another cluster; may be repeated")
+      ->type_name("DIR")
+      ->allow_extra_args(false)
+      ->needs(table);
+  command->add_flag("--stop", options->stop, "Take this cluster out; it keeps its items")
+      ->excludes("--with");
+  command->add_option("--remove", options->remove, "Take out a region that is lost or has left")
+      ->type_name("REGION")
+      ->excludes("--with", "--stop");
+  command->callback([&session, volume, options] {
+    if (options->with.empty() && options->remove.empty() && !options->stop)
+      throw CLI::RequiredError("--with, --stop or --remove");
+    session.run = [&session, volume, options] {
+      return options->with.empty() ? RemoveRegion(session, *volume, options->table, options->remove)
+                                   : JoinRegions(session, *volume, options->table, options->with);
+    };
+  });
+}
+
+}  // namespace
+
+void AddDynamodb(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand("dynamodb", "Serve DynamoDB's API from a volume");
+  const auto volume = std::make_shared<std::string>("dynamodb");
+  verb->add_option("VOLUME", *volume,
+                   "Volume name, created if it does not exist (default: dynamodb)");
+  CLI::Option* on = verb->add_flag("--throttle")
+                        ->description("Apply AWS's throughput limits to this volume from now on");
+  CLI::Option* off =
+      verb->add_flag("--no-throttle")->description("Stop applying them")->excludes(on);
+  AddImport(*verb, session, volume);
+  AddTop(*verb, session, volume);
+  AddReplicate(*verb, session, volume);
+  verb->callback([&session, verb, volume, on, off] {
+    const auto throttles = *on || *off ? std::optional(!on->empty()) : std::nullopt;
+    if (verb->get_subcommands().empty()) {
+      session.run = [&session, volume, throttles] {
+        return RunDynamodb(session, *volume, throttles);
+      };
+    } else if (throttles.has_value()) {
+      throw CLI::ValidationError("--throttle and --no-throttle take no subcommand");
+    }
+  });
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,113 @@
+#include "cli/dynamodb/export_files.h"
+
+#include <filesystem>
+#include <set>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "cli/dynamodb/line_reader.h"
+#include "compute/dynamodb/tables/keys.h"
+#include "compute/dynamodb/values/json_reader.h"
+#include "control/base/explain.h"
+#include "control/base/paste.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr size_t kMaxExportFiles = 100'000;
+constexpr char kFileManifest[] = "manifest-files.json";
+
+absl::Status UnusableExport(
+    const std::string& path, const std::string& why,
+    const std::string& next = "copy the whole export again, with aws s3 sync") {
+  return control::WrongUsage({"cannot import " + control::Quoted(path), why, next});
+}
+
+absl::StatusOr<std::set<fs::path>> FilesBelow(const std::string& directory) {
+  std::set<fs::path> files;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(directory, error); !error && at != fs::end(at);
+       at.increment(error)) {
+    if (!at->path().filename().string().starts_with('.')) files.insert(at->path());
+    if (files.size() > kMaxExportFiles)
+      return UnusableExport(directory, "it has more than 100,000 files",
+                            "name the export's own directory");
+  }
+  if (error) return UnusableExport(directory, error.message(), "check the path");
+  return files;
+}
+
+// Keys are those of the bucket, so only their last part is used. A file may have been unpacked.
+absl::StatusOr<std::vector<ExportFile>> FilesInManifest(const fs::path& manifest) {
+  std::vector<ExportFile> files;
+  const auto add = [&](dynamodb::Json json) {
+    if (!json["dataFileS3Key"] || !json["itemCount"])
+      return absl::InvalidArgumentError("it lacks dataFileS3Key or itemCount");
+    if (files.size() == kMaxExportFiles)
+      return absl::InvalidArgumentError("it lists more than 100,000 files");
+    const fs::path packed =
+        manifest.parent_path() / "data" / fs::path(json["dataFileS3Key"].text()).filename();
+    const fs::path plain = fs::path(packed).replace_extension();
+    std::error_code error;
+    files.push_back({!fs::exists(packed, error) && fs::exists(plain, error) ? plain : packed,
+                     json["itemCount"].integer()});
+    return absl::OkStatus();
+  };
+  for (LineReader lines(manifest);;) {
+    const auto line = lines.Next();
+    if (line.ok() && line->empty()) return files;
+    const absl::Status added = line.ok() ? dynamodb::Json::Parse(*line, add) : line.status();
+    if (!added.ok()) return UnusableExport(lines.place(), std::string(added.message()));
+  }
+}
+
+absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& directory) {
+  ASSIGN_OR_RETURN(const std::set<fs::path> all, FilesBelow(directory));
+  bool is_from_aws = false;
+  std::vector<fs::path> manifests;
+  std::vector<ExportFile> files;
+  for (const fs::path& path : all) {
+    if (path.filename() == kFileManifest) manifests.push_back(path);
+    is_from_aws = is_from_aws || path.filename() == "_started" ||
+                  path.filename() == "manifest-summary.json" || path.filename() == "AWSDynamoDB";
+    const bool is_data =
+        path.extension() == ".json" || path.extension() == ".jsonl" || path.extension() == ".gz";
+    if (is_data && !path.filename().string().starts_with("manifest-")) files.push_back({path});
+  }
+  if (manifests.size() > 1)
+    return UnusableExport(directory, "it has several exports",
+                          "name one, such as " + control::Quoted(manifests.back().parent_path()));
+  if (manifests.size() == 1) return FilesInManifest(manifests.front());
+  if (is_from_aws)
+    return UnusableExport(directory, "it lacks manifest-files.json, so it may lack data too");
+  return files;
+}
+
+}  // namespace
+
+absl::StatusOr<Export> FindExport(const std::string& path) {
+  Export found;
+  std::error_code error;
+  ASSIGN_OR_RETURN(found.files, fs::is_regular_file(path, error) ? std::vector<ExportFile>{{path}}
+                                                                 : FilesInDirectory(path));
+  if (found.files.empty()) return UnusableExport(path, "it has no data file");
+  std::string identity;
+  for (ExportFile& file : found.files) {
+    if (file.path.ends_with(".ion.gz") || file.path.ends_with(".ion"))
+      return UnusableExport(file.path, "it is Amazon Ion", "export the table as DYNAMODB_JSON");
+    file.bytes = fs::file_size(file.path, error);
+    if (error)
+      return UnusableExport(file.path, error.message(),
+                            "copy all files of a full export; incremental ones are not supported");
+    found.bytes += file.bytes;
+    absl::StrAppend(&identity, fs::path(file.path).filename().string(), "/", file.bytes, "/",
+                    fs::last_write_time(file.path, error).time_since_epoch().count(), "/");
+  }
+  found.fingerprint = absl::BytesToHexString(dynamodb::KeyHash(identity));
+  return found;
+}
+
+}  // namespace hexad::cli

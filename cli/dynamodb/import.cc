@@ -1,0 +1,220 @@
+#include "cli/dynamodb/import.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "cli/dynamodb/export_files.h"
+#include "cli/dynamodb/line_reader.h"
+#include "cli/dynamodb/tables_client.h"
+#include "cli/format.h"
+#include "cli/interrupt.h"
+#include "cli/progress.h"
+#include "compute/dynamodb/tables/keys.h"
+#include "compute/dynamodb/values/value_json.h"
+#include "control/base/explain.h"
+#include "control/base/paste.h"
+#include "process/line_file.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+constexpr size_t kItemsPerRequest = 512;
+constexpr size_t kBytesPerRequest = size_t{1} << 20;
+
+absl::StatusOr<nlohmann::json> ReadDefinition(const std::string& path) {
+  ASSIGN_OR_RETURN(const process::LineFile file, process::ReadLineFile(path));
+  std::string text;
+  for (const process::Line& line : file.lines) text += line.text;
+  // That parser limits the depth.
+  if (dynamodb::Json::Parse(text, [](dynamodb::Json) { return absl::OkStatus(); }).ok())
+    return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  return control::WrongUsage({control::Quoted(path) + " is not JSON", "",
+                              "save the output of aws dynamodb describe-table --output json"});
+}
+
+absl::StatusOr<nlohmann::json> DefinitionOf(const ImportOptions& options) {
+  if (!options.definition_file.empty()) return ReadDefinition(options.definition_file);
+  nlohmann::json definition;
+  const auto is_typed = [](const std::string& part) {
+    return part.ends_with(":S") || part.ends_with(":N") || part.ends_with(":B");
+  };
+  if (options.key.empty() || options.key.size() > 2 ||
+      !std::ranges::all_of(options.key, is_typed)) {
+    return control::WrongUsage(
+        {"the import needs the table's key", "an export does not have it",
+         "--key customer:S,day:N with the types S, N or B; or --definition FILE"});
+  }
+  for (const std::string& part : options.key) {
+    const std::string name = part.substr(0, part.size() - 2);
+    definition["KeySchema"].push_back(
+        {{"AttributeName", name}, {"KeyType", &part == options.key.data() ? "HASH" : "RANGE"}});
+    definition["AttributeDefinitions"].push_back(
+        {{"AttributeName", name}, {"AttributeType", std::string(1, part.back())}});
+  }
+  return definition;
+}
+
+absl::Status CheckExportLine(dynamodb::Json line) {
+  if (line["Item"]) return dynamodb::ParseItem(line["Item"]).status();
+  return absl::InvalidArgumentError(line["Keys"] ? "incremental exports are not supported"
+                                                 : R"(each line must be {"Item": {...}})");
+}
+
+// The table's count of items says where the export continues.
+class Importer {
+ public:
+  Importer(const Session& session, dynamodb::ApiClient& api, std::string table)
+      : session_(session), api_(api), table_(std::move(table)) {}
+
+  absl::StatusOr<uint64_t> Run(const Export& source, nlohmann::json request) {
+    source_ = absl::BytesToHexString(dynamodb::KeyHash(
+        source.fingerprint +
+        request["KeySchema"].dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)));
+    request["Source"] = source_;
+    RETURN_IF_ERROR(Begin(request));
+    Progress progress("importing", "items", session_.progress);
+    const uint64_t resumed_at = stored_;
+    uint64_t bytes_done = 0;
+    for (const ExportFile& file : source.files) {
+      RETURN_IF_ERROR(ImportFile(file, [&](uint64_t bytes) {
+        progress.SetShare(bytes_done + bytes, source.bytes,
+                          stored_ - std::min(resumed_at, stored_));
+      }));
+      bytes_done += file.bytes;
+    }
+    while (!pending_.empty()) RETURN_IF_ERROR(Send());
+    RETURN_IF_ERROR(Send());  // without items, which completes the table
+    if (stored_ == read_) return stored_;
+    return Unfinished(absl::AbortedError("the table has more items than the export"));
+  }
+
+ private:
+  struct PendingItem {
+    std::string line;
+    std::string place;
+  };
+
+  absl::Status Begin(const nlohmann::json& request) {
+    const auto begun = CallTables(api_, "HexadBeginImport", request);
+    if (dynamodb::ErrorType(begun.status()) == dynamodb::kInUseError) {
+      return control::Refused(
+          {"table " + table_ + " exists",
+           "it is complete, or is being filled from other files or with another key",
+           "choose another name, or delete that table"});
+    }
+    RETURN_IF_ERROR(begun.status());
+    stored_ = begun->value("ItemCount", uint64_t{0});
+    if (stored_ > 0) session_.Say("resuming after " + Count(stored_, "item"));
+    return absl::OkStatus();
+  }
+
+  absl::Status ImportFile(const ExportFile& file, absl::FunctionRef<void(uint64_t bytes)> report) {
+    const uint64_t before = read_;
+    LineReader lines(file.path);
+    for (;;) {
+      if (Interrupted()) return Unfinished(absl::CancelledError("interrupted"));
+      auto line = lines.Next();
+      if (absl::IsInvalidArgument(line.status())) return Abandon(lines.place(), line.status());
+      if (!line.ok())
+        return Unfinished(
+            absl::UnavailableError(absl::StrCat(file.path, ": ", line.status().message())));
+      if (line->empty()) break;
+      if (++read_ % kItemsPerRequest == 0) report(lines.bytes_read());
+      if (read_ > stored_) RETURN_IF_ERROR(Add({*std::move(line), lines.place()}));
+    }
+    if (!file.items.has_value() || *file.items == read_ - before) return absl::OkStatus();
+    return Abandon(lines.place(), absl::DataLossError(absl::StrCat(
+                                      "the file ends after ", Count(read_ - before, "item"),
+                                      ", but the manifest says ", *file.items)));
+  }
+
+  absl::Status Add(PendingItem item) {
+    if (const absl::Status valid = dynamodb::Json::Parse(item.line, CheckExportLine); !valid.ok())
+      return Abandon(item.place, valid);
+    pending_bytes_ += item.line.size();
+    pending_.push_back(std::move(item));
+    while (pending_.size() >= kItemsPerRequest || pending_bytes_ >= kBytesPerRequest)
+      RETURN_IF_ERROR(Send());
+    return absl::OkStatus();
+  }
+
+  absl::Status Send() {
+    const uint64_t offset = read_ - pending_.size();
+    dynamodb::JsonWriter body;
+    body.Text("TableName", table_).Text("Source", source_).Number("Offset", offset).Array("Items");
+    for (const PendingItem& item : pending_) body.Raw({}, item.line);
+    const auto response = CallPatiently(api_, "HexadImportItems", body.Finish());
+    if (dynamodb::ErrorType(response.status()) == dynamodb::kValidationError && !pending_.empty())
+      return Abandon(pending_.front().place, response.status());
+    if (!response.ok()) return Unfinished(response.status());
+    stored_ = response->value("ItemCount", uint64_t{0});
+    if (stored_ < offset) return Unfinished(absl::AbortedError("the volume went back"));
+    for (; !pending_.empty() && read_ - pending_.size() < stored_; pending_.pop_front())
+      pending_bytes_ -= pending_.front().line.size();
+    return absl::OkStatus();
+  }
+
+  absl::Status Unfinished(const absl::Status& cause) const {
+    return control::Failed(
+        absl::IsCancelled(cause) ? cause.code() : absl::StatusCode::kUnavailable,
+        {absl::StrCat("the import of ", table_, " stopped after ", Count(stored_, "item")),
+         std::string(cause.message()), "repeat the command to resume it, or delete the table"});
+  }
+
+  absl::Status Abandon(const std::string& place, const absl::Status& cause) {
+    const absl::Status deleted = CallTables(api_, "HexadImportItems",
+                                            {{"TableName", table_},
+                                             {"Source", source_},
+                                             {"Offset", 0},
+                                             {"Items", nlohmann::json::array()},
+                                             {"Abandon", true}})
+                                     .status();
+    return control::Failed(
+        absl::StatusCode::kDataLoss,
+        {"cannot import " + place, std::string(cause.message()),
+         deleted.ok() ? "correct the file or the key, and import again; no table was created"
+                      : absl::StrCat("delete the unfinished table ", table_,
+                                     ", which failed just now: ", deleted.message())});
+  }
+
+  const Session& session_;
+  dynamodb::ApiClient& api_;
+  const std::string table_;
+  std::string source_;
+  uint64_t read_ = 0;
+  uint64_t stored_ = 0;
+  std::deque<PendingItem> pending_;  // the last ones that were read
+  size_t pending_bytes_ = 0;
+};
+
+}  // namespace
+
+absl::Status RunImport(const Session& session, const std::string& volume,
+                       const ImportOptions& options) {
+  ASSIGN_OR_RETURN(nlohmann::json definition, DefinitionOf(options));
+  ASSIGN_OR_RETURN(const Export source, FindExport(options.path));
+  ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
+  ASSIGN_OR_RETURN(dynamodb::ApiClient api, ConnectToTables(launcher.dir(), volume));
+  ASSIGN_OR_RETURN(const uint64_t items,
+                   Importer(session, api, options.table)
+                       .Run(source, CreateRequestOf(std::move(definition), options.table)));
+  if (session.json)
+    session.Print({{"volume", volume},
+                   {"table", options.table},
+                   {"items", items},
+                   {"files", source.files.size()}});
+  session.Say(absl::StrCat(
+      "imported ", Count(items, "item"), " from ", Count(source.files.size(), "file"),
+      " into table ", options.table,
+      source.files.front().items.has_value() ? "" : "; no manifest confirms that these are all"));
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli
