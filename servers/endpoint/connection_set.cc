@@ -206,8 +206,8 @@ void ConnectionSet::Execute(const Router::Effect& effect, Instant now) {
 void ConnectionSet::HandleHangUp(ClientId id, Client& client, uint32_t events) {
   char byte = 0;
   const bool is_served = client.back.has_value();
-  const bool has_request =
-      !options_.is_postgres && recv(client.front->socket().fd(), &byte, 1, MSG_PEEK) > 0;
+  const bool has_request = options_.serves_half_closed && !options_.is_postgres &&
+                           recv(client.front->socket().fd(), &byte, 1, MSG_PEEK) > 0;
   if ((events & kBroken) != 0 || !(is_served || has_request) || !client.front->Watch(0)) Close(id);
 }
 

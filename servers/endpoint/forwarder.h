@@ -49,6 +49,8 @@ struct EndpointOptions {
   // Asked before bytes pass in either direction. False closes that session. It must not block or call
   // the Endpoint.
   std::function<bool()> may_pass = {};
+  // If false, the request of a client that hangs up while it waits is never delivered.
+  bool serves_half_closed = true;
 };
 
 class ForwarderLoop;

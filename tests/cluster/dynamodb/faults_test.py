@@ -167,10 +167,20 @@ class Faults(ClusterTest):
         self.assertNotEqual(self.attempt("run", "shop", "--", "true").returncode, 0)
         self.assertEqual({one["name"]: one["epoch"] for one in self.status()["volumes"]}, epochs)
 
+    def check_that_an_abandoned_write_is_dropped(self):
+        self.hexad("kill", "compute")
+        client = RawClient(self.url)
+        client.connection.timeout = 1
+        self.assertRaises(TimeoutError, client.attempt, "PutItem", TableName="orders", Item=key(8))
+        client.close()
+        self.hexad("up")
+        self.assertEqual(self.ids(self.url), [1, 3])
+
     def test_a_volumes_life(self):
         self.serve()
         self.check_time_travel()
         self.check_backup()
+        self.check_that_an_abandoned_write_is_dropped()
         self.check_that_kinds_of_volume_stay_apart()
         self.hexad("kill", "n1,n3,n5", "--force")
         self.assertRegex(self.error_at("shop", "PutItem", TableName="orders", Item=key(4)),
