@@ -20,6 +20,7 @@
 #include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
@@ -185,6 +186,11 @@ absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOption
   const auto parent = launcher::FindServerSpec(launcher, options.volume);
   if (parent.ok()) return launcher::CheckEndpointSupported(parent->engine, endpoint);
   if (!absl::IsNotFound(parent.status())) return parent.status();
+  if (launcher::HoldsTables(launcher, options.volume)) {
+    return control::WrongUsage({"volume " + options.volume + " holds DynamoDB tables",
+                                "its clones are served at once, under their names",
+                                "omit --serve, --expire and the options of servers"});
+  }
   return control::WrongUsage({"there is no database server on a volume " + options.volume,
                               "--serve starts one like the parent's",
                               control::Command({"status"})});

@@ -35,8 +35,9 @@ absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir) {
   if (!record.dynamodb.empty()) return dynamodb::ApiAccess{{DynamodbAddressOf(record, kEndpoint)}};
   if (!ServesDynamodb(record)) {
     return control::Refused({"the cluster in " + dir.shown() + " does not serve DynamoDB", "",
-                             record.on_hosts() ? control::Command({"init", "--serve", "dynamodb"})
-                                               : control::Command({"dynamodb"})});
+                             record.on_hosts()
+                                 ? control::Command({"init", "--serve", "dynamodb:VOLUME"})
+                                 : control::Command({"dynamodb", "VOLUME"})});
   }
   dynamodb::ApiAccess access{{}, dir.folder() + "/ca.crt"};
   for (const HostRecord& host : record.deployment.hosts)

@@ -56,10 +56,11 @@ control::TablesPicture DescribeTables(const std::string& volume, const std::stri
 
 control::Story DynamodbProblem(const ClusterRecord& record, const std::string& why) {
   return {"DynamoDB fails its health check", why,
-          record.dynamodb.empty() ? absl::StrCat("check that the host has its newest bundle, that "
-                                                 "its compute was restarted, and that port ",
-                                                 record.deployment.dynamodb.port, " is open")
-                                  : control::Command({"up"})};
+          record.dynamodb.empty()
+              ? absl::StrCat("check that the host runs and has its newest bundle, that "
+                             "its compute was restarted, and that port ",
+                             record.deployment.dynamodb.port, " is open")
+              : control::Command({"up"})};
 }
 
 void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,

@@ -29,14 +29,17 @@ HttpResponse ResponseToError(const std::string& volume, const absl::Status& erro
   const std::string cause =
       Concat(volume.empty() ? "DynamoDB" : "Volume ", volume, ": ", std::string(error.message()));
   if (IsDiskFull(error))
-    return ErrorResponse(400, kLimitError, cause + ". DeleteTable still works");
+    return ErrorResponse(
+        400, kLimitError,
+        "The storage nodes are low on disk space; add some, or use DeleteTable. See hexad doctor");
   if (IsTransient(error))
     return ErrorResponse(503, "ServiceUnavailable",
                          cause + ". Nothing was changed; see hexad status");
   if (absl::IsNotFound(error)) {
     return ErrorResponse(400, kNotFoundError,
                          Concat("There is no volume ", volume,
-                                "; check the URL's path, or create it with hexad dynamodb"));
+                                "; check the URL's path, or create it with hexad dynamodb ",
+                                volume.substr(0, volume.find('@'))));
   }
   if (absl::IsResourceExhausted(error)) return ErrorResponse(400, kLimitError, cause);
   if (absl::IsFailedPrecondition(error) || absl::IsOutOfRange(error))
