@@ -164,7 +164,8 @@ class Importer {
   absl::Status Unfinished(const absl::Status& cause) const {
     return control::Failed(
         absl::IsCancelled(cause) ? cause.code() : absl::StatusCode::kUnavailable,
-        {absl::StrCat("the import of ", table_, " stopped after ", Count(stored_, "item")),
+        {absl::StrCat("the import of ", table_, " stopped after about ", Count(stored_, "item"),
+                      ", and can be resumed"),
          std::string(cause.message()), "repeat the command to resume it, or delete the table"});
   }
 

@@ -120,7 +120,7 @@ class RegionJoin {
     if (seed_ != nullptr) return absl::OkStatus();
     return control::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("volume ", volume_, " has no active table ", table_), "",
-                            "create it, or name its volume with --volume"});
+                            "create it, finish its import, or name its volume with --volume"});
   }
 
   absl::Status AddOtherRegions() {
@@ -173,15 +173,19 @@ class RegionJoin {
   absl::Status CheckJoiner(TableCluster& joiner) const {
     ASSIGN_OR_RETURN(nlohmann::json own, Describe(joiner));
     if (own.is_null()) return absl::OkStatus();
-    const std::string what = absl::StrCat("table ", table_, " in ", joiner.self.label,
-                                          " cannot join the one in ", seed_->self.label);
+    const std::string what = absl::StrCat("the tables ", table_, " in ", joiner.self.label, " and ",
+                                          seed_->self.label, " cannot be paired");
 
     if (KeyTextOf(own) != KeyTextOf(definition_))
       return control::Refused(
           {what, absl::StrCat("their keys are ", KeyTextOf(own), " and ", KeyTextOf(definition_)),
            kReplaceOne});
-    if (own["ItemCount"] == 0 && own["TableStatus"] == "ACTIVE") return absl::OkStatus();
-    return control::Refused({what, "it has items, and a region joins empty", kReplaceOne});
+    if (own["ItemCount"] == 0 && own["TableStatus"] == "ACTIVE") {
+      std::cerr << "warning: table " << table_ << " exists in " << joiner.self.label
+                << ", and keeps its own indexes, stream and TTL\n";
+      return absl::OkStatus();
+    }
+    return control::Refused({what, "neither is new, and one of them joins empty", kReplaceOne});
   }
 
   absl::Status CreateLikeSeed(TableCluster& joiner) const {

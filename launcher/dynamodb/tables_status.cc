@@ -36,6 +36,8 @@ control::TablesPicture DescribeTables(const std::string& volume, const std::stri
   control::TablesPicture tables{url, json.dump(), "unreadable"};
   if (json.contains("tables")) {
     tables.summary = json["tables"].dump() + (json["tables"] == 1 ? " table" : " tables");
+    if (json.contains("global_tables") && json["global_tables"] != 0)
+      tables.summary += ", " + json["global_tables"].dump() + " global";
     if (json.contains("throttle") && json["throttle"] == true) tables.summary += ", throttled";
   } else {
     tables.problems.push_back({"DynamoDB cannot read volume " + volume, ErrorOf(json),

@@ -100,11 +100,14 @@ class ReplicationJob final : public RunningJob {
   // A table that fails does not stop the others.
   absl::Status PumpForAWhile(const std::string& label, dynamodb::ApiClient& from,
                              dynamodb::ApiClient& to) {
-    ASSIGN_OR_RETURN(const Pairings pairings, ListPairings(to));
+    const auto pairings = ListPairings(to);
+    if (!pairings.ok())
+      return absl::UnavailableError(
+          absl::StrCat("this cluster's own tables cannot be read: ", pairings.status().message()));
     std::map<std::string, ChangePump> pumps;
     bool is_complete = true;
     absl::Status unfollowed;
-    for (const auto& [table, pairing] : pairings) {
+    for (const auto& [table, pairing] : *pairings) {
       for (const auto& [region, cursor] : pairing.cursors) {
         if (std::ranges::count(spec_.replication()->regions, LabelOfRegion(region),
                                &control::TableRegion::label) == 0) {

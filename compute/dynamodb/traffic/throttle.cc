@@ -10,7 +10,7 @@ namespace hexad::dynamodb {
 namespace {
 
 constexpr Duration kBurst = Duration::Seconds(1);
-constexpr Duration kMaxDebt = Duration::Seconds(30);
+constexpr Duration kMaxDebt = Duration::Seconds(20);  // boto3 retries for 25 s
 // Units a second, from AWS's quotas.
 constexpr uint64_t kOnDemandRate = 40'000;
 constexpr uint64_t kKeyWriteRate = 1'000;
