@@ -53,4 +53,5 @@ class SqlEndpoint(page_case.PageCase):
             self.page.press("l")
             self.page.expect("#confirm", "No database server runs.")
             self.page.press("y", "Escape")
+        self.page.expect("#workload.main", "Start workload")  # the next test shares this page
         self.assertIsNone(server.cluster.workload)
