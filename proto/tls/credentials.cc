@@ -63,6 +63,12 @@ struct OpenDirectories {
   std::map<std::string, Credentials*> credentials ABSL_GUARDED_BY(mutex);
 };
 
+// gRPC may be in a handshake at the exit, so OpenSSL must not free its state in an exit handler.
+// Only the first use of OpenSSL can decide that, so this runs before main.
+[[gnu::constructor]] void KeepOpenSslAtExit() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
+
 }  // namespace
 
 Credentials::Credentials(std::string directory, Observer observer)
@@ -71,8 +77,6 @@ Credentials::Credentials(std::string directory, Observer observer)
 absl::StatusOr<const Credentials*> Credentials::Open(const std::string& directory,
                                                      Observer observer) {
   if (directory.empty()) return nullptr;
-  // gRPC may be in a handshake at the exit, so OpenSSL must not free its state in an exit handler.
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   static auto* const open = new OpenDirectories;  // gRPC's threads read the files until the exit
   const absl::MutexLock lock(&open->mutex);
   if (const auto known = open->credentials.find(directory); known != open->credentials.end()) {

@@ -1,6 +1,7 @@
 // Mutual TLS and roles, against six nodes in this process and a real compute and mount.
 #include <gmock/gmock.h>
 #include <grpcpp/generic/generic_stub.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 
 #include <chrono>
@@ -350,6 +351,18 @@ TEST_F(TlsTest, RenewsWithoutARestartAndIgnoresBadFiles) {
   EXPECT_TRUE(serves(Credentials::Open(next.Write(Role::kAdmin)).value()));
   EXPECT_THAT(unit::HttpGet(std::stoi(metrics.substr(metrics.rfind(':') + 1)), "/metrics"),
               HasSubstr(absl::StrCat("hexad_certificate_expiry_timestamp_seconds ", expires_s)));
+}
+
+// A command may hash a file before it connects, and then exit during a handshake.
+TEST(TlsDeathTest, OpenSslIsNotCleanedUpAtExit) {
+  ::testing::GTEST_FLAG(death_test_style) = "threadsafe";
+  EXPECT_EXIT(
+      {
+        OPENSSL_init_crypto(OPENSSL_INIT_ADD_ALL_DIGESTS, nullptr);
+        OPENSSL_atexit([] { _exit(1); });
+        std::exit(0);
+      },
+      ::testing::ExitedWithCode(0), "");
 }
 
 }  // namespace
