@@ -1,5 +1,5 @@
 // A job is a backup, a mirror or global tables. Its spec is a register that commands write, and its
-// report is a register that the runner writes (docs/guides/databases.md). Both need cluster level 2.
+// report is a register that the runner writes (docs/guides/backup.md). Both need cluster level 2.
 // Every client of the cluster can read them, so they hold no secrets.
 #pragma once
 

@@ -1,4 +1,4 @@
-// A storage node's numbers (docs/reference/json-metrics.md lists them). Thread-safe.
+// A storage node's metrics. Thread-safe.
 #pragma once
 
 #include <map>

@@ -81,7 +81,7 @@ constexpr Workload kWorkloads[] = {
     {"--replica", DrawReplicaRunOptions, "read pages and run SQL on volume replicas"},
     {"--overlay", DrawOverlayOptions, "move the base of an overlay under a toy standby", false},
     {"--endpoint", DrawEndpointOptions, "route clients to servers that crash and pause", false},
-    {"--dynamodb", DrawDynamodbOptions, "tables, indexes and streams through takeovers", false},
+    {"--dynamodb", DrawDynamodbOptions, "tables, indexes, streams and global tables", false},
 };
 
 struct Arguments {
