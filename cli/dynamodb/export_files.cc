@@ -65,6 +65,11 @@ absl::StatusOr<std::vector<ExportFile>> FilesInManifest(const fs::path& manifest
 }
 
 absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& directory) {
+  const fs::path parent = fs::path(directory) / "..";
+  std::error_code error;
+  if (fs::equivalent(directory, parent / "data", error) &&
+      fs::exists(parent / kFileManifest, error))
+    return FilesInManifest(fs::weakly_canonical(parent / kFileManifest, error));
   ASSIGN_OR_RETURN(const std::set<fs::path> all, FilesBelow(directory));
   bool is_from_aws = false;
   std::vector<fs::path> manifests;

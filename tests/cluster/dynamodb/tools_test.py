@@ -89,6 +89,9 @@ class Tools(TablesTest):
     def check_bad_exports(self):
         good = lines(range(600))
         self.assertIn("lacks manifest", self.attempt(*self.export("partial", {"a.json": good.encode()})).stderr)
+        words = list(self.export("short", {"a.json": good.encode()}, {"a.json": 601}))
+        words[3] = next(words[3].rglob("data"))
+        self.assertIn("the manifest says 601", self.hexad(*words, code=FAILED))
         for number, (contents, expected) in enumerate((
                 (gzip.compress(good.encode())[:-4], "601\n.*truncated"),
                 (good.encode(), "601\n.*ends after 600 items"),
