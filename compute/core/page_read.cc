@@ -27,11 +27,13 @@ void PageReadCore::Await(Instant now) {
   }
 }
 
-void PageReadCore::JoinRun() {
-  if (preferred_.has_value() || asked_.size() != 1 || asked_.front().late_at == Instant::Never())
-    return;
-  Prefer(asked_.front().member);
-  asked_.front().late_at = asked_.front().late_at + kRunTakes;
+void PageReadCore::JoinScatteredRun() {
+  const PageSources::Pg* pg = sources_.Find(question_.to.pg);
+  if (pg == nullptr || asked_.size() != 1) return;
+  Asked& asked = asked_.front();
+  Prefer(asked.member);
+  if (!pg->selector.HasFailed(asked.member))
+    asked.late_at = std::max(asked.late_at, asked.at + kScatteredRunTakes);
 }
 
 Duration PageReadCore::Patience(const PageSources::Pg& pg, int member) const {

@@ -82,6 +82,7 @@ class PageReadCore {
   static constexpr Duration kAskDeadline = Duration::Seconds(2);   // for one segment's answer
   static constexpr Duration kRetryPause = Duration::Millis(20);    // when no segment can be asked
   static constexpr Duration kRunTakes = Duration::Millis(10);      // longer than a page; see Prefer
+  static constexpr Duration kScatteredRunTakes = Duration::Millis(100);  // a disk read per page
 
   // `awaited`: somebody waits for the page; otherwise it is read ahead, with many others. REQUIRES:
   // `sources` outlives it.
@@ -98,8 +99,8 @@ class PageReadCore {
     preferred_ = member;
     is_timed_ = false;
   }
-  // The same for one that was asked already, and turns out to travel with many others.
-  void JoinRun();
+  // The same for one that was asked already, and turns out to travel with many scattered pages.
+  void JoinScatteredRun();
   void Step(const PageReadInput& in, Instant now, Effects& out);
   // From now on somebody waits for it: who is late by then has the usual time left.
   void Await(Instant now);

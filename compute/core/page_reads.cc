@@ -11,22 +11,24 @@ uint64_t PageReads::Start(const quorum::ReadPage& question, bool awaited, Instan
                           Effects& out) {
   const uint64_t read = ++last_;
   const auto at = reads_.try_emplace(read, sources_, question, awaited, now).first;
-  constexpr size_t kManyPages = 16;
-  size_t before = 0;
-  bool is_next = false;
+  constexpr size_t kManyGaps = 16;
+  Run run{.at = now, .pg = question.to.pg, .last = question.page, .unjoined = read};
   if (run_.has_value() && run_->at == now && run_->pg == question.to.pg) {
-    before = run_->pages;
-    is_next = run_->last.value() + 1 == question.page.value();
-    if (before >= kManyPages || is_next) at->second.Prefer(run_->member);
-  }
-  if (before == kManyPages && !is_next) {
-    for (auto earlier = reads_.lower_bound(read - before); earlier != at; ++earlier)
-      earlier->second.JoinRun();
+    const bool is_next = run_->last.value() + 1 == question.page.value();
+    run.gaps = run_->gaps + (is_next ? 0 : 1);
+    run.unjoined = run_->unjoined;
+    if (is_next || run.gaps >= kManyGaps) at->second.Prefer(run_->member);
   }
   const size_t first = out.asks.size();
   Step(at, PageReadTick{}, now, out);
-  if (out.asks.size() > first)
-    run_ = Run{now, question.to.pg, question.page, out.asks[first].member, before + 1};
+  if (out.asks.size() == first) return read;
+  if (run.gaps >= kManyGaps) {
+    for (auto joins = reads_.lower_bound(run.unjoined); joins != reads_.end(); ++joins)
+      joins->second.JoinScatteredRun();
+    run.unjoined = read + 1;
+  }
+  run.member = out.asks[first].member;
+  run_ = run;
   return read;
 }
 

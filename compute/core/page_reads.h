@@ -64,7 +64,8 @@ class PageReads {
     PgId pg;
     PageNo last;
     int member = 0;
-    size_t pages = 0;
+    size_t gaps = 0;
+    uint64_t unjoined = 0;  // the first read that does not know yet that the run is scattered
   };
   using Reads = std::map<uint64_t, PageReadCore>;
   void Step(Reads::iterator at, const PageReadInput& input, Instant now, Effects& out);

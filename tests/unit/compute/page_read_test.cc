@@ -225,9 +225,9 @@ TEST_F(PageReadTest, ManyScatteredPagesAreARunToo) {
   for (uint32_t page = 40; page > 0; --page)
     reads.Start(*sources_.QuestionFor(PageNo(page), kReadPoint, kReadPoint), true, now_, out);
   EXPECT_GE(std::ranges::count(out.asks, out.asks.back().node, &PageReads::Ask::node), 25);
-  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge, out);
+  reads.Tick(now_ + PageReadCore::kScatteredRunTakes / 2, out);
   EXPECT_EQ(reads.hedged(), 0U);
-  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge + PageReadCore::kRunTakes, out);
+  reads.Tick(now_ + PageReadCore::kScatteredRunTakes, out);
   EXPECT_EQ(reads.hedged(), 40U);
 }
 
