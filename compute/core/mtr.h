@@ -39,6 +39,9 @@ class Mtr {
   // wait for longer.
   void set_behind(size_t behind) { behind_ = behind; }
   size_t behind() const { return behind_; }
+  // For an engine that groups writes: how many clients wait for it. Group commit expects them back.
+  void set_clients(size_t clients) { clients_ = clients; }
+  size_t clients() const { return clients_; }
 
   // Commit accepts it even if the nodes' disk space is full (docs/guides/troubleshooting.md). For an MTR that frees
   // space, or whose engine has checked Volume::FreeSpace itself.
@@ -70,6 +73,7 @@ class Mtr {
 
   uint32_t page_size_;
   size_t behind_ = 0;
+  size_t clients_ = 1;
   bool uses_reserve_ = false;
   std::vector<Change> changes_;
   std::string bytes_;  // of all changes, one after the other: no allocation per change

@@ -31,9 +31,9 @@ void BoxcarQueue::ShortenLast() {
   last.sent = Shorten(last.boxcar);
 }
 
-void BoxcarQueue::MtrEnded() {
+void BoxcarQueue::MtrEnded(size_t clients) {
   INVARIANT(!empty());
-  ++ring_[(end_ - 1) & (ring_.size() - 1)].mtrs;
+  ring_[(end_ - 1) & (ring_.size() - 1)].mtrs += clients;
 }
 
 void BoxcarQueue::PgclMoved(Lsn pgcl) {

@@ -24,7 +24,7 @@ class BoxcarQueue {
 
   struct Entry {
     Boxcar boxcar;
-    size_t mtrs = 0;  // whose last record in this PG it carries
+    size_t mtrs = 0;  // whose last record in this PG it carries, each once per client
     Instant sealed_at;
     uint64_t bytes_before = 0;  // of all boxcars with a lower number, dropped ones included
     BytesRef sent;              // the boxcar's bytes, or their short form; limits count the former
@@ -49,7 +49,7 @@ class BoxcarQueue {
   // REQUIRES: it attaches to last_lsn().
   void Push(Boxcar boxcar, size_t mtrs, Instant now);
   // One more MTR ends in the last boxcar. REQUIRES: not empty.
-  void MtrEnded();
+  void MtrEnded(size_t clients);
   // The last boxcar travels in its short form, where that pays. REQUIRES: not empty.
   void ShortenLast();
   // Boxcars up to `pgcl` have their write quorum.

@@ -59,11 +59,11 @@ void PgLane::Add(RecordView record, LaneTurn& turn) {
   if (full || BUGGIFY(boxcar_sealed_early)) Seal(turn);
 }
 
-void PgLane::MtrAdded() {
+void PgLane::MtrAdded(size_t clients) {
   if (open_.empty()) {
-    queue_.MtrEnded();
+    queue_.MtrEnded(clients);
   } else {
-    ++open_mtrs_;
+    open_mtrs_ += clients;
   }
 }
 

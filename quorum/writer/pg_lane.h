@@ -51,7 +51,7 @@ class PgLane {
   // Appends a record, linked to the PG's last one; seals what is full.
   void Add(RecordView record, LaneTurn& turn);
   // The MTR has no more records in this PG.
-  void MtrAdded();
+  void MtrAdded(size_t clients);
   // Records wait although no boxcar is awaited.
   bool HoldsBack() const { return !open_.empty() && awaited_ == queue_.end(); }
   // Bytes sealed without quorum, and open.
@@ -121,7 +121,7 @@ class PgLane {
   const WriterOptions& options_;
   LaneStart start_;
   BoxcarBuilder open_;
-  size_t open_mtrs_ = 0;  // whose last record here is in the open boxcar
+  size_t open_mtrs_ = 0;  // whose last record here is in the open boxcar, each once per client
   BoxcarQueue queue_;
   // The first boxcar that the open one waits for: queue_.quorum(), unless a bench paces at an ack.
   BoxcarQueue::Seq awaited_ = 0;

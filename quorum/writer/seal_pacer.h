@@ -24,7 +24,7 @@
 
 namespace hexad::quorum {
 
-// Pure, and of one lane. What waits and what arrived is counted in MTRs: each is of one client.
+// Pure, and of one lane. What waits and what arrived is counted in MTRs, each once per client.
 class SealPacer {
  public:
   // `longest_wait`: of one round; zero: never waits.

@@ -159,6 +159,7 @@ void TableVolume::RunBatch() {
     return volume.OnDurable(snapshot->read_point, InTask(confirm));
   }
   if (frees_space == true) mtr.UseReserve();
+  mtr.set_clients(replies->size());
   if (const absl::Status ordered = database_->Commit(this, window, std::move(mtr), *snapshot);
       !ordered.ok())
     return Deliver(replies, ordered);

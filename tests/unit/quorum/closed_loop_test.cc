@@ -143,6 +143,24 @@ TEST(ClosedLoop, ThePacerBringsTheHalvesTogether) {
   EXPECT_GT(with, without * 17 / 10);
 }
 
+TEST(ClosedLoop, ThePacerCountsTheClientsOfGroupedWrites) {
+  WriterWorld world{WriterOptions()};
+  world.BeginAll();
+  const std::vector<PageChange> changes = {{PageNo(1), RecordKind::kNop, Lsn(), {}}};
+  const auto leaves_at_once = [&](size_t clients) {
+    return !model::Sent<Append>(world.Step(SubmitMtr{1, changes, CommitTime(1), 0, clients}))
+                .empty();
+  };
+  EXPECT_TRUE(leaves_at_once(16));
+  world.now = world.now + kThere;
+  for (const char* name : {"n1", "n2", "n3", "n4", "n5", "n6"}) {
+    world.Handle(name);
+    world.Hear(name);
+  }
+  EXPECT_FALSE(leaves_at_once(1));
+  EXPECT_TRUE(leaves_at_once(15));
+}
+
 // Clients that think for longer than the pacer would wait lose next to nothing to it.
 TEST(ClosedLoop, ThePacerCostsSlowClientsNothing) {
   const auto run = [](Duration longest_wait) {
