@@ -66,10 +66,13 @@ PageCalls::PageCalls(uint32_t page_size, Listener listener)
       listener_(std::move(listener)) {}
 
 void PageCalls::Ask(const ClusterNodes& nodes, Asks asks) {
+  // A sequential reader can start with the first call's pages. Others need all of them.
+  const bool is_in_order =
+      std::ranges::is_sorted(asks, {}, [](const PageReads::Ask& ask) { return ask.question.page; });
   const auto call_of = [](const PageReads::Ask& ask) { return std::tie(ask.is_run, ask.node); };
   if (!std::ranges::is_sorted(asks, {}, call_of)) std::ranges::stable_sort(asks, {}, call_of);
   for (auto first = asks.begin(); first != asks.end();) {
-    const ptrdiff_t most = first->is_run ? max_run_pages_ : proto::kMaxPagesAtOnce;
+    const ptrdiff_t most = first->is_run || !is_in_order ? max_run_pages_ : proto::kMaxPagesAtOnce;
     const auto last =
         std::find_if(first, first + std::min(asks.end() - first, most), [&](const auto& ask) {
           return call_of(ask) != call_of(*first) ||

@@ -66,7 +66,7 @@ class NodeWithRuns final : public NewNode {
 
 class PageCallsTest : public ::testing::Test {
  protected:
-  enum class Pace : uint8_t { kAtOnce, kAsRuns, kOneByOneWhileTheNodeIsBusy };
+  enum class Pace : uint8_t { kAtOnce, kAsRuns, kBackward, kOneByOneWhileTheNodeIsBusy };
 
   // Pages of that node, and one of a node that is in no topology.
   void AskFor(int reads, OldNode& service, Pace pace = Pace::kAtOnce) {
@@ -86,7 +86,8 @@ class PageCallsTest : public ::testing::Test {
       question.page = PageNo(static_cast<uint32_t>(i - question.read_point.value()));
       asks.push_back({static_cast<uint64_t>(i), 0, NodeId("n1"), question, pace == Pace::kAsRuns});
     }
-    asks.push_back({kStrayRead, 5, NodeId("nobody"), {}});
+    asks.push_back({kStrayRead, 5, NodeId("nobody"), asks.back().question});
+    if (pace == Pace::kBackward) std::ranges::reverse(asks);
     answered_.clear();
     expected_ = asks.size();
     if (calls_ == nullptr) {
@@ -137,6 +138,14 @@ TEST_F(PageCallsTest, ARunTakesFewerCalls) {
   AskFor(proto::kMaxRunPages + 1, node, Pace::kAsRuns);
   EXPECT_EQ(node.runs, 2);
   EXPECT_EQ(node.calls, 0);
+}
+
+TEST_F(PageCallsTest, OnlyASequentialReadIsSplitIntoSmallCalls) {
+  NodeWithRuns node;
+  AskFor(proto::kMaxRunPages, node, Pace::kBackward);
+  EXPECT_EQ(node.runs, 1);
+  AskFor(proto::kMaxRunPages, node);
+  EXPECT_EQ(node.runs, 1 + 4);
 }
 
 TEST_F(PageCallsTest, ARunOfTheLargestPagesFitsIntoAMessage) {
