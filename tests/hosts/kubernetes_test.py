@@ -13,13 +13,14 @@ import debian_root
 import kubernetes
 import lab
 import load
-from harness import REFUSED
+from harness import REFUSED, check
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy"
 SERVICE = f"db-postgres.{kubernetes.DOMAIN}"
 VALUES = {"image": kubernetes.IMAGE, "imagePullPolicy": "Never", "storage": "1Gi",
           "zones": [{"name": zone, "storageClass": f"zone-{zone}"} for zone in "abc"],
           "servers": [{"engine": "postgres", "volume": "postgres", "port": load.PORT, "replicas": 2}],
+          "dynamodb": {"volumes": ["shop"]},
           "clones": {"replicas": 2}, "jobs": {"secrets": {"backup-postgres": "key"}, "archiveClaim": "archive"}}
 KEY = ["--key-file", "/cluster/jobs/backup-postgres/key"]
 
@@ -28,6 +29,7 @@ class Release:
     def __init__(self, cluster):
         self.cluster = cluster
         self.load = load.Load(cluster.directory, pause_s=0.2)
+        self.items = 0
 
     def helm(self, action, *words):
         subprocess.run([self.cluster.programs["helm"], action, "db", DEPLOY / "chart", "--wait", "--timeout=10m",
@@ -55,6 +57,30 @@ class Release:
         return lab.wait_for(query, lambda: lab.attempt(
             self.cluster.programs["kubectl"], "exec", "deploy/db-admin", "--", "sh", "-c", f'{connect} -XAtc "$0"',
             query).stdout.strip(), 1)
+
+    def dynamodb(self, address, operation, **request):
+        """At one endpoint of the Service, whose name the certificate must have."""
+        key = ":".join(self.secret("db-dynamodb-keys", "keys").split()[:2])
+        return json.loads(check(
+            "curl", "-sS", "--fail", "--noproxy", "*", "--max-time", "30", "--retry", "6", "--retry-connrefused",
+            "--cacert", self.cluster.directory / "ca.crt", "--resolve", f"db-dynamodb:8000:{address}",
+            "--aws-sigv4", "aws:amz:us-east-1:dynamodb", "--user", key,
+            "-H", f"X-Amz-Target: DynamoDB_20120810.{operation}", "-H", "Content-Type: application/x-amz-json-1.0",
+            "-d", json.dumps({"TableName": "orders", **request}), "https://db-dynamodb:8000/shop",
+            timeout=lab.TIMEOUT_S).stdout)
+
+    def check_dynamodb(self):
+        [found] = (one for name, one in self.cluster.get("endpointslices").items() if name.startswith("db-dynamodb-"))
+        addresses = [one["addresses"][0] for one in found["endpoints"]]
+        if self.items == 0:
+            self.dynamodb(addresses[0], "CreateTable", BillingMode="PAY_PER_REQUEST",
+                          KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+                          AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "N"}])
+        for address in addresses:
+            self.items += 1
+            self.dynamodb(address, "PutItem", Item={"id": {"N": str(self.items)}})
+        assert self.dynamodb(addresses[0], "Scan")["Count"] == self.items
+        return f"DynamoDB has all {self.items} items"
 
     def install(self):
         self.add_disks("12")
@@ -169,7 +195,7 @@ def main(package):
                      release.serve_a_clone_with_a_replica, release.restart_nodes_and_renew, release.replace_disk,
                      release.backtrack_from_a_new_admin_pod, release.recover_three_disks):
             step()
-            print(f"{step.__name__}: {release.load.check()}", flush=True)
+            print(f"{step.__name__}: {release.load.check()}; {release.check_dynamodb()}", flush=True)
         release.restore_into_a_new_release()
     except Exception:
         print(cluster.logs())
