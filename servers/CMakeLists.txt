@@ -2,7 +2,7 @@
 hexad_library(hexad_servers_core DIRECTORIES core LINK hexad_compute_core)
 
 hexad_library(hexad_endpoint DIRECTORIES endpoint
-              LINK hexad_servers_core absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
+              LINK hexad_servers_core hexad_process absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
 
 # Prepares and supervises stock database servers, wherever they run.
 hexad_library(hexad_servers DIRECTORIES . engines replicas

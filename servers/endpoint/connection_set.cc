@@ -9,6 +9,8 @@
 #include <chrono>
 #include <utility>
 
+#include "process/socket_handover.h"
+#include "quorum/base/check.h"
 #include "servers/endpoint/outbound_connections.h"
 
 namespace hexad::endpoint {
@@ -115,6 +117,9 @@ void ConnectionSet::Accept(Route route, Instant now) {
 
 void ConnectionSet::Close(ClientId id) {
   MutableRouter().Leave(id);
+  // The backend may be paused, and still hold the socket.
+  if (const auto found = clients_.find(id); found != clients_.end() && found->second.is_handed_over)
+    shutdown(found->second.front->socket().fd(), SHUT_RDWR);
   clients_.erase(id);
   lingering_.erase(id);
 }
@@ -146,6 +151,19 @@ void ConnectionSet::FinishConnect(ClientId id, Client& client, Instant now) {
   }
   DropBackendSocket(client);
   MutableRouter().ConnectFailed(id, now);
+}
+
+void ConnectionSet::Forward(ClientId id, Client& client, Instant now) {
+  client.is_forwarded = true;
+  process::UniqueFd link;
+  if (const auto target = backends_.find(client.index);
+      options_.hands_over && target != backends_.end())
+    link = process::HandOver(client.front->socket().fd(), target->second.backend.address);
+  if (!link.is_open()) return Settle(id, client, now);
+  INVARIANT(!options_.may_pass);
+  client.is_handed_over = true;
+  client.back.emplace(poller_, Socket(link.Release()), SharedPoller::Owner{this, id});
+  if (!client.front->Watch(0) || !client.back->Watch(kReadable)) Close(id);
 }
 
 void ConnectionSet::DropBackendSocket(Client& client) {
@@ -194,8 +212,7 @@ void ConnectionSet::Execute(const Router::Effect& effect, Instant now) {
     case Kind::kAbandon:
       return DropBackendSocket(client);
     case Kind::kForward:
-      client.is_forwarded = true;
-      return Settle(id, client, now);
+      return Forward(id, client, now);
     case Kind::kClose:
       return Close(id);
   }
@@ -257,6 +274,10 @@ void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Inst
   const bool is_front = tag == client.front->tag();
   if (!client.is_forwarded) {
     return is_front ? HandleHangUp(id, client, events) : FinishConnect(id, client, now);
+  }
+  if (client.is_handed_over) {
+    if (!is_front) Close(id);
+    return;
   }
   if (options_.may_pass && !options_.may_pass()) return Close(id);
   if (is_front || tag == client.back->tag()) Pump(id, client, is_front, events);

@@ -100,6 +100,7 @@ class ConnectionSet {
     std::optional<PolledSocket> front;
     std::optional<PolledSocket> back;
     bool is_forwarded = false;
+    bool is_handed_over = false;  // `back` is then the link
     Stream up;
     Stream down;
     CancelRequestReader cancel;
@@ -116,6 +117,7 @@ class ConnectionSet {
   void Execute(const Router::Effect& effect, Instant now);
   void Connect(ClientId id, Client& client, Instant now);
   void FinishConnect(ClientId id, Client& client, Instant now);
+  void Forward(ClientId id, Client& client, Instant now);
   void DropBackendSocket(Client& client);
   void BeginCheck(ClientId id, const Client& client);
   void CollectChecks();

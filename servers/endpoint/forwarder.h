@@ -51,6 +51,8 @@ struct EndpointOptions {
   std::function<bool()> may_pass = {};
   // If false, the request of a client that hangs up while it waits is never delivered.
   bool serves_half_closed = true;
+  // A backend that accepts it gets the client's socket (process/socket_handover.h). Not with `may_pass`.
+  bool hands_over = false;
 };
 
 class ForwarderLoop;

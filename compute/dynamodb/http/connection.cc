@@ -4,6 +4,7 @@
 
 #include "compute/dynamodb/api/operations.h"
 #include "compute/dynamodb/values/error.h"
+#include "process/socket_handover.h"
 
 namespace hexad::dynamodb {
 namespace {
@@ -60,6 +61,10 @@ bool HttpConnection::IsOverdue() const {
   const Phase phase = phase_;
   const auto waited = Clock::now() - since_.load();
   if (phase == Phase::kWorking) return false;
+  // Only the endpoint can disconnect the client if this process hangs.
+  if (phase == Phase::kIdle && handover_link_.is_open() &&
+      process::HasProxyLeft(handover_link_.get()))
+    return true;
   if (phase == Phase::kIdle) return waited > kIdleTimeout;
   const bool is_in_the_way =
       reserved_ > 0 && context_.buffered_bytes > HttpContext::kMaxBufferedBytes / 2;

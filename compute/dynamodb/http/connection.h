@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "compute/dynamodb/http/message.h"
 #include "compute/runners/runners.h"
+#include "process/unique_fd.h"
 
 namespace hexad::dynamodb {
 
@@ -32,15 +33,15 @@ struct HttpContext {
 // The public methods are thread-safe, and the others run on the socket's strand.
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
-  HttpConnection(compute::Socket socket, HttpContext& context)
-      : socket_(std::move(socket)), context_(context) {}
+  HttpConnection(compute::Socket socket, process::UniqueFd handover_link, HttpContext& context)
+      : handover_link_(std::move(handover_link)), socket_(std::move(socket)), context_(context) {}
   ~HttpConnection() { context_.buffered_bytes -= reserved_; }
 
   // With TLS unless `tls` is null.
   void Start(std::shared_ptr<asio::ssl::context> tls);
   // Unless it owes a response: its client could not tell whether to repeat the request.
   void Close();
-  // Its client has been too slow to send or to read.
+  // Its client has been too slow to send or to read, or its endpoint has exited.
   bool IsOverdue() const;
 
  private:
@@ -58,6 +59,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   void Send(std::string bytes, void (HttpConnection::*next)());
   void Linger();
 
+  const process::UniqueFd handover_link_;  // if the local endpoint accepted the client
   compute::Socket socket_;
   std::shared_ptr<asio::ssl::context> tls_context_;
   std::optional<asio::ssl::stream<compute::Socket&>> tls_;

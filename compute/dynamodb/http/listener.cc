@@ -3,8 +3,10 @@
 #include <spdlog/spdlog.h>
 
 #include <chrono>
+#include <tuple>
 
 #include "compute/dynamodb/values/error.h"
+#include "process/socket_handover.h"
 #include "topology/address.h"
 
 namespace hexad::dynamodb {
@@ -28,6 +30,11 @@ absl::StatusOr<int> HttpListener::Listen(const std::string& address, bool has_ke
     return absl::UnavailableError(Concat(
         "cannot listen on ", address, " for DynamoDB: ", error.message(), ". Choose another port"));
   const int port = acceptor_.local_endpoint(error).port();
+  if (at.address().is_loopback()) {
+    const std::string bound = Concat(parsed.BareHost(), ":", port);
+    handovers_.assign({}, process::ListenForHandovers(bound).Release(), error);
+    if (error) spdlog::warn("DynamoDB has no Unix socket, so a local endpoint relays each request");
+  }
   asio::post(acceptor_.get_executor(), [this] { Sweep(); });
   return port;
 }
@@ -36,14 +43,19 @@ void HttpListener::Stop() {
   asio::post(acceptor_.get_executor(), [this] {
     asio::error_code ignored;  // it is closed either way
     acceptor_.close(ignored);
+    handovers_.close(ignored);
     sweep_timer_.cancel();  // so it sweeps now
   });
 }
 
-void HttpListener::Accept() {
+bool HttpListener::HasRoom() {
   if (connections_.size() >= kMaxConnections)
     std::erase_if(connections_, std::mem_fn(&std::weak_ptr<HttpConnection>::expired));
-  is_accepting_ = connections_.size() < kMaxConnections;
+  return connections_.size() < kMaxConnections;
+}
+
+void HttpListener::Accept() {
+  is_accepting_ = HasRoom();
   if (!is_accepting_)
     return spdlog::warn("DynamoDB has {} connections, so new ones wait", kMaxConnections);
   acceptor_.async_accept(
@@ -51,11 +63,37 @@ void HttpListener::Accept() {
         is_accepting_ = false;
         if (!acceptor_.is_open()) return;
         if (error) return spdlog::warn("a DynamoDB client was not accepted: {}", error.message());
-        const auto connection = std::make_shared<HttpConnection>(std::move(socket), context_);
-        connections_.push_back(connection);
-        connection->Start(tls_.Get());
+        Serve(std::move(socket), {});
         Accept();
       });
+}
+
+void HttpListener::AcceptHandover() {
+  is_accepting_handovers_ = handovers_.is_open() && HasRoom();
+  if (!is_accepting_handovers_) return;
+  handovers_.async_accept([this](asio::error_code error,
+                                 asio::local::stream_protocol::socket accepted) {
+    is_accepting_handovers_ = false;
+    if (!handovers_.is_open()) return;
+    if (error) return spdlog::warn("a DynamoDB client was not accepted: {}", error.message());
+    process::UniqueFd link(accepted.release(error));
+    process::PassBaton();
+    process::UniqueFd client = process::ReceiveHandover(link.get());
+    compute::Socket socket(asio::make_strand(io_));
+    if (client.is_open()) socket.assign(asio::ip::tcp::v4(), client.get(), error);
+    if (!socket.is_open())
+      return spdlog::warn("a DynamoDB client did not arrive from the endpoint; check ulimit -n");
+    std::ignore = client.Release();
+    Serve(std::move(socket), std::move(link));
+    AcceptHandover();
+  });
+}
+
+void HttpListener::Serve(compute::Socket socket, process::UniqueFd handover_link) {
+  const auto connection =
+      std::make_shared<HttpConnection>(std::move(socket), std::move(handover_link), context_);
+  connections_.push_back(connection);
+  connection->Start(tls_.Get());
 }
 
 void HttpListener::Sweep() {
@@ -68,6 +106,7 @@ void HttpListener::Sweep() {
   const bool is_stopping = !acceptor_.is_open();
   if (is_stopping && connections_.empty()) return;
   if (!is_stopping && !is_accepting_) Accept();
+  if (!is_accepting_handovers_) AcceptHandover();
   sweep_timer_.expires_after(std::chrono::milliseconds(is_stopping ? 20 : 1000));
   sweep_timer_.async_wait([this](const asio::error_code& /*cancelled*/) { Sweep(); });
 }

@@ -31,7 +31,10 @@ class HttpListener {
   void Stop();
 
  private:
+  bool HasRoom();
   void Accept();
+  void AcceptHandover();
+  void Serve(compute::Socket socket, process::UniqueFd handover_link);
   void Sweep();
 
   asio::io_context& io_;
@@ -39,9 +42,11 @@ class HttpListener {
   Reloaded<asio::ssl::context> tls_;
   // The rest belongs to the acceptor's strand.
   asio::ip::tcp::acceptor acceptor_;
+  asio::local::stream_protocol::acceptor handovers_{acceptor_.get_executor()};  // only on loopback
   asio::steady_timer sweep_timer_{acceptor_.get_executor()};
   std::vector<std::weak_ptr<HttpConnection>> connections_;
   bool is_accepting_ = false;  // otherwise the next sweep tries again
+  bool is_accepting_handovers_ = false;
 };
 
 }  // namespace hexad::dynamodb

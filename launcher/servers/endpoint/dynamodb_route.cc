@@ -11,7 +11,9 @@
 namespace hexad::launcher {
 
 DynamodbRoute::DynamodbRoute(ClusterDir dir, endpoint::Forwarder& forwarder)
-    : endpoint_(forwarder, {.wait_timeout = Duration::Seconds(20), .serves_half_closed = false}),
+    : endpoint_(
+          forwarder,
+          {.wait_timeout = Duration::Seconds(20), .serves_half_closed = false, .hands_over = true}),
       dir_(std::move(dir)),
       follower_([this](const std::stop_token& stop) { FollowWriter(stop); }) {}
 

@@ -127,6 +127,16 @@ class Faults(ClusterTest):
         errors = [replica.attempt("PutItem", TableName="orders", Item=key(number))[0] for number in range(2)]
         self.assertEqual((errors, len(DyingWriter.bodies)), ([None, "InternalServerError"], 2))
 
+    def check_that_requests_bypass_the_endpoint(self):
+        client = RawClient(self.url)
+        self.addCleanup(client.close)
+        tables = client.call("ListTables")
+        self.hexad("pause", "endpoint")
+        self.assertEqual(client.call("ListTables"), tables)
+        self.hexad("kill", "endpoint")
+        self.assertEqual(client.connection.sock.recv(1), b"")
+        self.hexad("up")
+
     def check_time_travel(self):
         early, late = Consumer(self.url), Consumer(self.url)
         self.db.put_item(TableName="orders", Item=key(1))
@@ -178,6 +188,7 @@ class Faults(ClusterTest):
 
     def test_a_volumes_life(self):
         self.serve()
+        self.check_that_requests_bypass_the_endpoint()
         self.check_time_travel()
         self.check_backup()
         self.check_that_an_abandoned_write_is_dropped()

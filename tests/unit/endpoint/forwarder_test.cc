@@ -15,6 +15,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "process/socket_handover.h"
 #include "servers/endpoint/link.h"
 #include "servers/endpoint/sockets.h"
 
@@ -103,6 +104,29 @@ TEST_F(ForwarderTest, HoldsAClientRetriesARefusedConnectAndPassesHalfCloses) {
   EXPECT_EQ(Get(client), "response");
   EXPECT_EQ(Get(client), "");
   EXPECT_TRUE(Eventually([&] { return endpoint_->state().clients == 0; }));
+}
+
+TEST_F(ForwarderTest, HandsAClientOverAndCanStillEndItsSession) {
+  Start({.hands_over = true});
+  Offer(server_.As(0));
+  const Socket relayed = Dial(writer_);
+  Put(relayed, "to a server without handovers");
+  EXPECT_EQ(Get(server_.Accept()), "to a server without handovers");
+
+  const FakeServer handovers{Socket(process::ListenForHandovers(server_.As(0).address).Release())};
+  for (const bool server_closes : {true, false}) {
+    const Socket client = Dial(writer_);
+    Put(client, "request");
+    Socket link = handovers.Accept();
+    const Socket session(process::ReceiveHandover(link.fd()).Release());
+    EXPECT_EQ(process::LocalPort(session.fd()), writer_);
+    EXPECT_EQ(Get(session), "request");
+    Put(session, "response");
+    if (server_closes) link = Socket();
+    if (!server_closes) endpoint_->Remove(0);
+    EXPECT_EQ(Get(client), "response");
+    EXPECT_EQ(Get(client), "");
+  }
 }
 
 TEST_F(ForwarderTest, AClientThatNeverReadsDelaysNobodyAndLosesNothing) {
