@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "control/base/wait.h"
 #include "launcher/machine/ports.h"
 #include "process/status_macros.h"
