@@ -42,12 +42,12 @@ tests:
   - name: a volume with three copies is healthy, and then loses one
     interval: 1m
     input_series:
-      - {series: 'up{job="hexad", instance="c1"}', values: 1x60}
-      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 1x29 0x30}
-      - {series: 'hexad_compute_pgs_not_whole{instance="c1"}', values: 0x29 1x30}
-      - {series: 'hexad_node_scl{instance="n1", pg="1"}', values: 5x60}
-      - {series: 'hexad_node_scl{instance="n3", pg="1"}', values: 5x60}
-      - {series: 'hexad_node_scl{instance="n5", pg="1"}', values: 5x29 stale}
+      - {series: 'up{job="hexad", cluster="a", instance="c1"}', values: 1x60}
+      - {series: 'hexad_compute_can_lose_nodes{cluster="a", instance="c1"}', values: 1x29 0x30}
+      - {series: 'hexad_compute_pgs_not_whole{cluster="a", instance="c1"}', values: 0x29 1x30}
+      - {series: 'hexad_node_scl{cluster="a", instance="n1", pg="1"}', values: 5x60}
+      - {series: 'hexad_node_scl{cluster="a", instance="n3", pg="1"}', values: 5x60}
+      - {series: 'hexad_node_scl{cluster="a", instance="n5", pg="1"}', values: 5x29 stale}
     promql_expr_test:
       - {expr: *firing, eval_time: 25m, exp_samples: []}
       - {expr: *firing, eval_time: 45m, exp_samples: [*copies]}
