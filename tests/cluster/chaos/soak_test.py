@@ -72,7 +72,11 @@ class Soak(ChaosTest):
         self.soak("redis", FAILOVERS)
 
     def test_dynamodb(self):
-        self.soak("dynamodb", FAILOVERS, options=("--read-replica",))
+        self.soak("dynamodb", FAILOVERS)
+
+    def test_a_dynamodb_replica_shows_stale_reads(self):
+        report = self.play("workload dynamodb\n1min wait\n", "--read-replica", code=FAILED)
+        self.assertEqual([one["kind"] for one in report["violations"]], ["stale_read"])
 
     def test_shards(self):
         self.soak("shards", FAILOVERS)
