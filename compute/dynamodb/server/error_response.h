@@ -1,4 +1,4 @@
-// What a client is told when its request fails.
+// The HTTP response to a failed request.
 #pragma once
 
 #include <string>
