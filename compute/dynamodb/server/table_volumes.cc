@@ -24,16 +24,6 @@ absl::StatusOr<bool> HoldsTables(compute::Volume& volume) {
   return first.page.starts_with(kTablesMagic);
 }
 
-// An LSN may lie inside a commit, whose pages fit together only at its end.
-absl::StatusOr<std::shared_ptr<compute::Database>> AsOfCommit(
-    const std::shared_ptr<compute::Volume>& volume, Lsn lsn) {
-  ASSIGN_OR_RETURN(const auto retained, volume->PinReadPointAt(lsn));
-  ASSIGN_OR_RETURN(const auto around, volume->Locate(retained->read_point()));
-  if (!around.before.has_value())
-    return absl::OutOfRangeError("it has no commit at or before that LSN");
-  return compute::Database::AsOf(volume, around.before->lsn);
-}
-
 }  // namespace
 
 bool TableVolumes::HoldsLease() const {
@@ -85,8 +75,8 @@ absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::strin
   if (is_present) volume = source_.opened->Serve(name, compute::MonotonicNow() + kOpenTimeout);
   RETURN_IF_ERROR(volume.status());
   if (is_present) return Wrap(name, *std::move(volume));
-  ASSIGN_OR_RETURN(auto past,
-                   AsOfCommit(*volume, at == std::string::npos ? (*volume)->vdl() : Lsn(lsn)));
+  ASSIGN_OR_RETURN(auto past, compute::Database::AsOf(
+                                  *volume, at == std::string::npos ? (*volume)->vdl() : Lsn(lsn)));
   return std::make_shared<TableVolume>(std::move(past), environment_);
 }
 

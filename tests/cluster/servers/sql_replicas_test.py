@@ -227,6 +227,18 @@ class SqlReplicas(ClusterTest):
         self.assert_row_is_undone(session)
         self.hexad("up")
 
+    def check_an_lsn_inside_a_commit_shows_none_of_it(self):
+        self.sql("create table debits(n int); create table credits(n int)")
+        before = self.volume()["vdl"]
+        self.sql("begin; insert into debits values (1); insert into credits values (1); commit")
+        after, query = self.volume()["vdl"], "select n from debits union all select n from credits"
+        self.assertGreater(after, before + 1)
+        self.wait_for_rows(self.on_replica(1), query, [1, 1])
+        for address in self.volume()["sql"], self.addresses[0]:
+            for lsn in range(before, after + 1):
+                with Session(address, f"main@{lsn}") as session:
+                    self.assertEqual(session.run(query), [1, 1] if lsn == after else [])
+
     def check_clones_and_the_past(self):
         before = self.add_row_to_undo(self.on_replica(1))
         self.assertEqual(self.on_replica(1, f"main@{before}").run("select n from u"), [1])
