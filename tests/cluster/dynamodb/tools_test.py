@@ -8,6 +8,7 @@ import time
 from clients import run_load, sdk
 from harness import FAILED, REFUSED, main
 from harness.case import now
+from harness.metrics import scrape
 from notation import INVALID, NOT_FOUND, TablesTest, column, definitions, index, item, puts
 
 THROTTLED = "ProvisionedThroughputExceededException"
@@ -124,6 +125,8 @@ class Tools(TablesTest):
         self.expect(THROTTLED, "DeleteItem", Key=item(p="a"))
         self.assertEqual(len(self.scan(ConsistentRead=True)), 1)
         self.expect(THROTTLED, "Scan")
+        record = json.loads((self.directory / "cluster.json").read_text())
+        self.assertIn("hexad_dynamodb_throttled_total 4\n", scrape(record["compute"]["metrics"]))
         self.hexad("dynamodb", "shop", "--no-throttle")
         self.assertEqual(self.call("BatchWriteItem", RequestItems=batch)["UnprocessedItems"], {})
 
