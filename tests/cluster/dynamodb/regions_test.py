@@ -43,7 +43,7 @@ class Local(RegionSteps, TablesTest):
         west.create_table(**table("orders", p="N"))
         self.assertIn("keys are p:N and p:S", self.hexad(*join, code=REFUSED))
         west.delete_table(TableName="orders")
-        self.hexad(*join)
+        self.assertEqual(self.json(*join)["regions"], ["east", "west"])
         self.assertEqual(west.scan(TableName="orders", IndexName="by_v")["Count"], 3)
         self.assertRegex(self.hexad("status"), "Replication of shop: .*from west")
 
