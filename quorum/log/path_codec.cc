@@ -1,6 +1,7 @@
 #include "quorum/log/path_codec.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <utility>
 
@@ -11,9 +12,32 @@ namespace {
 
 enum Flag : uint8_t { kBacktracked = 1, kOtherTimeline = 2, kEmpty = 4 };
 
-void Put(std::string& out, EpochId epoch) {
-  AppendVarint(out, epoch.number);
-  AppendLe(out, epoch.claimant);
+// A long history has tens of thousands of small fields, so they are appended in blocks.
+class FieldWriter {
+ public:
+  explicit FieldWriter(std::string& out) : out_(out) {}
+
+  template <class T>
+  void Int(T value) {
+    if (used_ + sizeof value > block_.size()) Flush();
+    StoreLe(&block_[used_], value);
+    used_ += sizeof value;
+  }
+  void Varint(uint64_t value) {
+    for (; value >= 0x80; value >>= 7) Int(static_cast<uint8_t>(value | 0x80));
+    Int(static_cast<uint8_t>(value));
+  }
+  void Flush() { out_.append(block_.data(), std::exchange(used_, 0)); }
+
+ private:
+  std::string& out_;
+  std::array<char, 512> block_{};
+  size_t used_ = 0;
+};
+
+void Put(FieldWriter& out, EpochId epoch) {
+  out.Varint(epoch.number);
+  out.Int(epoch.claimant);
 }
 
 EpochId GetEpoch(ByteReader& in) {
@@ -24,8 +48,8 @@ EpochId GetEpoch(ByteReader& in) {
 }
 
 // Writes the steps after the first `shared`.
-void PutSteps(std::string& out, const Path& path, size_t shared) {
-  AppendVarint(out, path.size() - shared);
+void PutSteps(FieldWriter& out, const Path& path, size_t shared) {
+  out.Varint(path.size() - shared);
   std::vector<const ClosedStep*> closed;
   const Path::Closed::Item* item = path.closed().last();
   for (; item != nullptr && item->size > shared; item = item->before.get()) {
@@ -36,17 +60,17 @@ void PutSteps(std::string& out, const Path& path, size_t shared) {
   const auto put = [&](const PathStep& step, uint8_t flags) {
     if (step.backtracked) flags |= kBacktracked;
     if (step.timeline != timeline) flags |= kOtherTimeline;
-    AppendLe(out, flags);
-    if (step.timeline != timeline) AppendLe(out, step.timeline.value());
+    out.Int(flags);
+    if (step.timeline != timeline) out.Int(step.timeline.value());
     Put(out, step.epoch);
-    AppendVarint(out, step.first_lsn.value() - end.value());
+    out.Varint(step.first_lsn.value() - end.value());
     timeline = step.timeline;
   };
   for (auto next = closed.rbegin(); next != closed.rend(); ++next) {
     const PathStep& step = (*next)->step;
     put(step, step.is_empty() ? kEmpty : 0);
-    if (!step.is_empty()) AppendVarint(out, step.last_lsn.value() - step.first_lsn.value());
-    AppendVarint(out, step.last_lsn.value() - (*next)->tail.value());
+    if (!step.is_empty()) out.Varint(step.last_lsn.value() - step.first_lsn.value());
+    out.Varint(step.last_lsn.value() - (*next)->tail.value());
     end = step.last_lsn;
   }
   put(path.newest(), 0);
@@ -89,8 +113,13 @@ size_t Common(const Path& path, const std::vector<PathStep>& steps, const std::v
 
 ToldPaths::Shared ToldPaths::Add(const Path& path) {
   const size_t number = count_++;
-  if (number == 0) by_.reserve(2 * path.size());  // each branch has few steps of its own
+  if (number == 0) first_.resize(path.closed().size());
   for (const auto* item = path.closed().last(); item != nullptr; item = item->before.get()) {
+    if (number == 0) {
+      first_[item->size - 1] = item;
+      continue;
+    }
+    if (item->size <= first_.size() && first_[item->size - 1] == item) return {0, item->size};
     const auto [told, is_new] = by_.try_emplace(item, number);
     if (!is_new) return {told->second, item->size};
   }
@@ -120,20 +149,22 @@ absl::StatusOr<Path> PathReader::Read(size_t parent, size_t shared,
   return path;
 }
 
-void AppendHistory(std::string& out, const PgPath& history) {
+void AppendHistory(std::string& bytes, const PgPath& history) {
+  FieldWriter out(bytes);
   ToldPaths told;
   told.Add(history.path);
   PutSteps(out, history.path, 0);
-  AppendVarint(out, history.branches.size());
+  out.Varint(history.branches.size());
   for (const Branch& branch : history.branches) {
     const ToldPaths::Shared shared = told.Add(branch.path);
-    AppendVarint(out, shared.parent);
-    AppendVarint(out, shared.steps);
+    out.Varint(shared.parent);
+    out.Varint(shared.steps);
     PutSteps(out, branch.path, shared.steps);
-    AppendVarint(out, branch.end.at.value());
-    AppendVarint(out, branch.end.at.value() - branch.end.tail.value());
+    out.Varint(branch.end.at.value());
+    out.Varint(branch.end.at.value() - branch.end.tail.value());
     Put(out, branch.left_by);
   }
+  out.Flush();
 }
 
 absl::StatusOr<PgPath> ReadHistory(std::string_view bytes) {

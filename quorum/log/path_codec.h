@@ -28,7 +28,7 @@
 
 namespace hexad::quorum {
 
-void AppendHistory(std::string& out, const PgPath& history);
+void AppendHistory(std::string& bytes, const PgPath& history);
 // Everything that PgPath::Check() asks for holds of what it returns. INVALID_ARGUMENT.
 absl::StatusOr<PgPath> ReadHistory(std::string_view bytes);
 
@@ -42,7 +42,8 @@ class ToldPaths {
   Shared Add(const Path& path);
 
  private:
-  std::unordered_map<const Path::Closed::Item*, size_t> by_;
+  std::vector<const Path::Closed::Item*> first_;              // the first path's steps, by position
+  std::unordered_map<const Path::Closed::Item*, size_t> by_;  // all others
   size_t count_ = 0;
 };
 
