@@ -28,12 +28,16 @@ class VolumeLimiter final : public Limiter {
       : traffic_(traffic), volume_(std::move(volume)) {}
 
   absl::Status Admit(const Consumption& wanted, std::span<const Consumption> pending) override {
-    return traffic_.Admit(volume_, wanted, pending);
+    absl::Status admitted = traffic_.Admit(volume_, wanted, pending);
+    has_refused_ = has_refused_ || !admitted.ok();
+    return admitted;
   }
+  bool has_refused() const { return has_refused_; }
 
  private:
   Traffic& traffic_;
   const std::string volume_;
+  bool has_refused_ = false;
 };
 
 std::string VolumeOf(std::string_view path) {
@@ -60,7 +64,9 @@ Service::Service(Parts parts, metrics::MetricsServer& metrics)
       forwarded_(metrics.Counter("hexad_dynamodb_forwarded_total",
                                  "Requests that the writer answered for this compute")),
       denied_(metrics.Counter("hexad_dynamodb_unauthenticated_total",
-                              "Requests refused for their signature or origin")) {
+                              "Requests refused for their signature or origin")),
+      throttled_(metrics.Counter("hexad_dynamodb_throttled_total",
+                                 "Requests that --throttle refused, in whole or in part")) {
   for (const Operation& operation : AllOperations()) {
     for (const int status : {2, 4, 5}) {
       const metrics::Labels labels = {{"operation", std::string(operation.name)},
@@ -133,6 +139,7 @@ void Service::Run(const SharedCall& call) {
     auto result = call->plan(store);
 
     call->consumed = std::move(store.consumed());
+    call->was_throttled = limiter.has_refused();
     return result;
   };
   TableVolume::Done done = std::bind_front(&Service::Finish, this, call);
@@ -198,6 +205,7 @@ void Service::Finish(const SharedCall& call, absl::StatusOr<std::string> result)
   response.had_effect = response.status == 200 && call->needs.kind != Operation::Kind::kRead;
   if (call->operation != nullptr)
     requests_.at({call->operation, response.status / 100})->Increment();
+  if (call->was_throttled) throttled_.Increment();
   if (response.status < 500) parts_.traffic.Count(call->volume(), call->consumed, call->throttles);
   call->respond(std::move(response));
 }

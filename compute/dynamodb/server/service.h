@@ -45,6 +45,7 @@ class Service {
     Plan plan = {};
     std::vector<Consumption> consumed = {};  // by the plan's last run
     bool throttles = false;                  // its volume, at that run
+    bool was_throttled = false;
 
     std::string volume() const { return path.substr(0, path.find('@')); }
   };
@@ -63,6 +64,7 @@ class Service {
   std::map<std::pair<const Operation*, int>, prometheus::Counter*> requests_;
   prometheus::Counter& forwarded_;
   prometheus::Counter& denied_;
+  prometheus::Counter& throttled_;
   std::atomic<bool> retries_ = true;
   std::atomic<int> procedures_ = 0;  // under way
   absl::Mutex backups_mutex_;        // so that no backup is deleted while its restore begins

@@ -22,10 +22,7 @@ std::string PerSecond(uint64_t count, Duration period) {
 
 Traffic::Traffic(metrics::MetricsServer& metrics)
     : family_(metrics.CounterFamily("hexad_dynamodb_capacity_units_total",
-                                    "Consumed capacity, by AWS's rules")),
-      throttled_(metrics.Counter(
-          "hexad_dynamodb_throttled_total",
-          "Reads and writes that --throttle refused; each item of a batch counts")) {}
+                                    "Consumed capacity, by AWS's rules")) {}
 
 void Traffic::Count(const std::string& volume, std::span<const Consumption> consumed,
                     bool throttles) {
@@ -52,9 +49,7 @@ void Traffic::Count(const std::string& volume, std::span<const Consumption> cons
 absl::Status Traffic::Admit(const std::string& volume, const Consumption& wanted,
                             std::span<const Consumption> pending) {
   const absl::MutexLock lock(&mutex_);
-  absl::Status admitted = throttle_.Admit(volume, wanted, pending, compute::MonotonicNow());
-  if (!admitted.ok()) throttled_.Increment();
-  return admitted;
+  return throttle_.Admit(volume, wanted, pending, compute::MonotonicNow());
 }
 
 std::string Traffic::DescribeHotKeys(const std::string& volume, const std::string& table,

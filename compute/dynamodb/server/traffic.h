@@ -35,7 +35,6 @@ class Traffic {
   void DropUnused(Instant now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   prometheus::Family<prometheus::Counter>& family_;
-  prometheus::Counter& throttled_;
   absl::Mutex mutex_;
   std::map<SeriesKey, Series> series_ ABSL_GUARDED_BY(mutex_);
   HotKeys hot_keys_ ABSL_GUARDED_BY(mutex_);

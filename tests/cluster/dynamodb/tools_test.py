@@ -125,6 +125,7 @@ class Tools(TablesTest):
         self.expect(THROTTLED, "DeleteItem", Key=item(p="a"))
         self.assertEqual(len(self.scan(ConsistentRead=True)), 1)
         self.expect(THROTTLED, "Scan")
+        self.expect(THROTTLED, "BatchWriteItem", RequestItems=batch)
         record = json.loads((self.directory / "cluster.json").read_text())
         self.assertIn("hexad_dynamodb_throttled_total 4\n", scrape(record["compute"]["metrics"]))
         self.hexad("dynamodb", "shop", "--no-throttle")
