@@ -47,6 +47,7 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
   uint64_t on_all = 0;
   const control::VolumePicture* most = nullptr;
   for (const control::VolumePicture& volume : cluster.volumes) {
+    if (volume.mode == "opening") return "";  // its limit is not known yet
     on_each_node += volume.retained_log_limit;
     on_all += volume.retained_log_limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
     if (most == nullptr || std::pair(volume.retained_log_limit, volume.own_bytes) >
@@ -55,9 +56,11 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
     }
   }
   if (most == nullptr) return "";
+  std::string text = absl::StrCat("log retained for backtracking: at most ", SizeText(on_each_node),
+                                  " per node, ", SizeText(on_all), " in total.");
+  if (most->retained_log_limit <= uint64_t{256} << 20) return text;
   return absl::StrCat(
-      "log retained for backtracking: at most ", SizeText(on_each_node), " per node, ",
-      SizeText(on_all), " in total.  To reduce it: ",
+      text, "  To reduce it: ",
       control::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
 }
 

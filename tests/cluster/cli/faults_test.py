@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import harness
-from harness import REFUSED, USAGE, ClusterTest
+from harness import FAILED, LONG, REFUSED, USAGE, ClusterTest
 
 
 class Faults(ClusterTest):
@@ -46,6 +46,15 @@ class Faults(ClusterTest):
         self.wait_for("a commit", lambda: self.attempt("sql", "insert into t values (2)").returncode == 0)
         self.wait_for("the disks to heal", lambda: not self.status()["faults"]["disks"])
         self.wait_until_healthy()
+
+    def test_up_reports_only_the_retention_that_it_knows(self):
+        self.start("--faults")
+        self.hexad("volume", "retain", "main", "--retention-log", "64MiB")
+        self.assertIn("at most 64 MiB per node, 384 MiB in total.\n", self.hexad("up"))
+        if LONG:  # up waits a minute for the volume
+            self.hexad("disk", "full", "az:a,az:b", "--force")
+            self.hexad("kill", "compute")
+            self.assertNotIn("log retained", self.hexad("up", code=FAILED))
 
     def test_a_fault_ends_after_its_commands_process_group_is_killed(self):
         self.start()
