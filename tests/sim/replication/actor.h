@@ -43,6 +43,9 @@ class Actor {
   bool alive() const { return process_.running(); }
   // Counts a step that others can see, such as a message. False: it dies here, without that step.
   bool Step();
+  void DieAtNextStep() {
+    if (steps_left_ != 0) steps_left_ = 1;
+  }
   // False once it is dead, or a stop is requested.
   bool Sleep(Duration time);
   bool SleepUpTo(Duration longest) { return Sleep(DrawUpTo(prng_, longest)); }

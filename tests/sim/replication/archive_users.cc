@@ -260,6 +260,12 @@ void ArchiveUsers::Restore(Actor& actor, SimSite& site, const std::string& name)
   backup::RestoreOptions options;
   options.replayer.batch_bytes = size_t{ModelPages::kPageSize} << prng_.Below(4);
   options.publish_bytes = uint64_t{256} << prng_.Below(6);
+  // Random kills almost never hit the short replay of the log.
+  options.report = [&](const backup::RestoreProgress& progress) {
+    if (2 * progress.done_log_objects > progress.log_objects &&
+        !std::exchange(has_cut_a_replay_, true))
+      actor.DieAtNextStep();
+  };
   options.before_open = [this](const backup::Restored&) {
     announced_ = target_;
     return absl::OkStatus();

@@ -67,6 +67,7 @@ class ArchiveUsers {
   std::optional<Lsn> target_;     // of the one under way
   std::optional<Lsn> announced_;  // by its last step
   bool has_returned_ok_ = false;
+  bool has_cut_a_replay_ = false;
   std::optional<Lsn> restored_;
   std::string restore_state_;
 };
