@@ -34,15 +34,6 @@ absl::StatusOr<std::shared_ptr<Database>> Database::AsOf(std::shared_ptr<Volume>
                                                          Lsn read_point, ReplicaHooks hooks) {
   auto view = volume->PinReadPointAt(read_point);
   if (!view.ok()) return view.status();
-  // An LSN may lie inside a commit, whose pages fit together only at its end.
-  if (!read_point.IsNone() && read_point != volume->vdl()) {
-    const auto around = volume->Locate(read_point);
-    if (!around.ok()) return around.status();
-    if (!around->before.has_value())
-      return absl::OutOfRangeError("there is no commit at or before that LSN");
-    if (around->before->lsn != read_point) view = volume->PinReadPointAt(around->before->lsn);
-    if (!view.ok()) return view.status();
-  }
   auto database = std::make_shared<Database>(std::move(volume), std::move(hooks));
   database->fixed_ = *std::move(view);
   return database;

@@ -49,7 +49,7 @@ struct Snapshot {
 class Database {
  public:
   explicit Database(std::shared_ptr<Volume> volume, ReplicaHooks hooks = {});
-  // Read-only, as of the last commit at or before `read_point`.
+  // As of a position in the past, for ever: nothing can be written.
   static absl::StatusOr<std::shared_ptr<Database>> AsOf(std::shared_ptr<Volume> volume,
                                                         Lsn read_point, ReplicaHooks hooks = {});
 

@@ -8,6 +8,7 @@
 #include "compute/dynamodb/api/site.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/io/clocks.h"
+#include "compute/pages/last_commit.h"
 #include "process/baton.h"
 #include "process/status_macros.h"
 
@@ -75,8 +76,10 @@ absl::StatusOr<std::shared_ptr<TableVolume>> TableVolumes::Find(const std::strin
   if (is_present) volume = source_.opened->Serve(name, compute::MonotonicNow() + kOpenTimeout);
   RETURN_IF_ERROR(volume.status());
   if (is_present) return Wrap(name, *std::move(volume));
-  ASSIGN_OR_RETURN(auto past, compute::Database::AsOf(
-                                  *volume, at == std::string::npos ? (*volume)->vdl() : Lsn(lsn)));
+  ASSIGN_OR_RETURN(
+      const Lsn commit,
+      compute::LastCommitUpTo(**volume, at == std::string::npos ? (*volume)->vdl() : Lsn(lsn)));
+  ASSIGN_OR_RETURN(auto past, compute::Database::AsOf(*volume, commit));
   return std::make_shared<TableVolume>(std::move(past), environment_);
 }
 

@@ -5,6 +5,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "compute/core/user_error.h"
+#include "compute/pages/last_commit.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -59,7 +61,11 @@ absl::StatusOr<std::shared_ptr<Database>> Databases::Find(const std::string& nam
   if (at != std::string::npos) {
     const auto position = PositionIn(name.substr(at + 1));
     if (!position.ok()) return position.status();
-    return Database::AsOf(*std::move(volume), *position, hooks_);
+    auto commit = position->IsNone() ? position : LastCommitUpTo(**volume, *position);
+    // The past stays readable without a write quorum.
+    if (UserErrorOf(commit.status()) == UserError::kReadOnly) commit = position;
+    if (!commit.ok()) return commit.status();
+    return Database::AsOf(*std::move(volume), *commit, hooks_);
   }
   std::shared_ptr<Database> before;  // of the volume as it was open earlier; ends after the lock
   const absl::MutexLock lock(&mutex_);

@@ -239,6 +239,15 @@ class SqlReplicas(ClusterTest):
                 with Session(address, f"main@{lsn}") as session:
                     self.assertEqual(session.run(query), [1, 1] if lsn == after else [])
 
+    def check_the_past_without_a_write_quorum(self):
+        before, address = self.add_row_to_undo(), self.volume()["sql"]
+        self.hexad("kill", "n1,n3,n5", "--force")
+        self.wait_for("the writer to notice", lambda: "READ_ONLY" in self.attempt(
+            "sql", "select hexad_lsn_at('-1s')").stderr)
+        with Session(address, f"main@{before}") as session:
+            self.assertEqual(session.run("select n from u"), [1])
+        self.hexad("up")
+
     def check_clones_and_the_past(self):
         before = self.add_row_to_undo(self.on_replica(1))
         self.assertEqual(self.on_replica(1, f"main@{before}").run("select n from u"), [1])
