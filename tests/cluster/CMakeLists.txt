@@ -103,6 +103,8 @@ foreach(group backup chaos cli dynamodb healing jobs mirror monitoring mounts se
     hexad_runs_in_pairs(${side} cluster.${group}.${stem})
   endforeach()
 endforeach()
+# The TLS handshakes of their dozens of processes need both cores.
+hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test)
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
 set_tests_properties(cluster.servers.zone_away_test PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
 

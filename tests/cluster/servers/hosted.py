@@ -16,6 +16,7 @@ class HostedTest(LoopbackTest):
 
     def setUp(self):
         super().setUp()
+        self.addCleanup(self.print_logs)
         self.candidates = {}
         self.hexad("init", "--hosts", ",".join(HOSTS), "--serve", self.engine)
         for host in HOSTS:
@@ -67,3 +68,8 @@ class HostedTest(LoopbackTest):
 
     def log(self, host):
         return (self.scratch / f"{host}-writer.log").read_text()
+
+    def print_logs(self):
+        """ctest shows them if the test fails."""
+        for path in sorted(self.scratch.glob("*-writer.log")):
+            print(f"== {path.name}", *path.read_text(errors="replace").splitlines()[-200:], sep="\n", flush=True)
