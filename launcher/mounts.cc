@@ -12,8 +12,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
-#include "launcher/failed_mounts.h"
 #include "launcher/faults.h"
+#include "launcher/machine/failed_mounts.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
 

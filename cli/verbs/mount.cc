@@ -9,7 +9,7 @@
 #include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
-#include "launcher/failed_mounts.h"
+#include "launcher/machine/failed_mounts.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "process/cache_flags.h"

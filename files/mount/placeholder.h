@@ -1,7 +1,7 @@
 // Keeps a failed mount in place, so that programs get EIO instead of writing to the directory below.
 //
 // The placeholder is a small process that inherits the FUSE connection. hexad-mount can then exit with
-// its error, and release its memory and its volume. launcher/failed_mounts.cc reads the arguments:
+// its error, and release its memory and its volume. launcher/machine/failed_mounts.cc reads the arguments:
 //
 //   hexad-mount --failed VOLUME DIRECTORY rw|ro REASON MOUNT_ID DEVICE
 #pragma once

@@ -1,4 +1,4 @@
-#include "launcher/failed_mounts.h"
+#include "launcher/machine/failed_mounts.h"
 
 #include <signal.h>
 
