@@ -76,6 +76,20 @@ TEST(Copies, AMemberDeletesOnlyDroppedTimelines) {
   }
 }
 
+TEST(Copies, OnlyARestoredMemberRestartsAnUnfinishedFill) {
+  for (const bool restored : {false, true}) {
+    for (const bool finished : {false, true}) {
+      auto h = OfCopies();
+      h.StartFirstEpoch();
+      if (restored) h.Tell(DiskRestored{0});
+      h.Tell(FillBegan{0, kPg});
+      if (finished) h.Tell(FillEnded{0, kPg, true});
+      h.Persist(0, {storage_node::DropTimeline{kPg, kTimeline}});
+      EXPECT_THAT(h.failure(), HasSubstr(restored && !finished ? "accepted" : "the live timeline"));
+    }
+  }
+}
+
 TEST(Copies, ALearnerNeedsTheTimelinesOfTheMemberThatItReplaces) {
   for (const bool copied : {false, true}) {
     auto h = OfCopies();

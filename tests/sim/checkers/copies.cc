@@ -18,6 +18,12 @@ void CopiesChecker::See(const Event& event) {
     OnPersisted(*persisted);
   } else if (const auto* told = std::get_if<MembershipTold>(&event)) {
     OnMembership(*told->membership);
+  } else if (const auto* restored = std::get_if<DiskRestored>(&event)) {
+    restored_.insert(restored->node);
+  } else if (const auto* began = std::get_if<FillBegan>(&event)) {
+    if (restored_.contains(began->node)) filling_after_restore_.emplace(began->node, began->pg);
+  } else if (const auto* ended = std::get_if<FillEnded>(&event)) {
+    filling_after_restore_.erase({ended->node, ended->pg});
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
     std::erase_if(stored_, [&](const auto& entry) { return entry.first.first == started->node; });
     ForEachMeta(
@@ -34,6 +40,7 @@ bool CopiesChecker::IsLive(PgId pg, TimelineId timeline) {
 }
 
 bool CopiesChecker::IsMember(NodeIndex disk, PgId pg) const {
+  if (filling_after_restore_.contains({disk, pg})) return false;
   const quorum::Membership* membership = model_->InForce(pg);
   return membership != nullptr && Has(SetsOf(*membership).front(), disk);
 }

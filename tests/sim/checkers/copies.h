@@ -3,6 +3,8 @@
 //   - A member never deletes or retires a live timeline, or deletes an ancestor that its copy needs.
 //   - A learner takes a member's place only with each of that member's live timelines that existed
 //     when the change began.
+//
+// A disk that is restored to the middle of its fill is a learner again, and may restart that fill.
 #pragma once
 
 #include <map>
@@ -36,6 +38,8 @@ class CopiesChecker : public Checker {
   std::map<PgId, Timelines> users_;  // those whose manifest, on a write quorum, lists the PG
   std::map<std::pair<PgId, MembershipEpoch>, Timelines> users_at_;
   Timelines dropped_;
+  std::set<NodeIndex> restored_;
+  std::set<std::pair<NodeIndex, PgId>> filling_after_restore_;
   // Each stored timeline, with its ancestors.
   std::map<std::pair<NodeIndex, PgId>, std::map<TimelineId, Timelines>> stored_;
 };
