@@ -161,7 +161,8 @@ TEST_F(FileErrors, CondemnNoFolderAndLoseNothing) {
     const bool last = number + 1 == errors;
     if (last || number % kProveEvery == kProveEvery - 1) Prove(last);
   }
-  EXPECT_GT(failures, 0u) << "no operation failed: this proves nothing";
+  if (HasFailure()) return;
+  ASSERT_GT(failures, 0u) << "no operation failed: this proves nothing";
   std::cout << errors << " file errors, " << failures << " failed operations, " << acked_
             << " acknowledged MTRs, all present, no folder condemned\n";
 }
