@@ -33,6 +33,11 @@ absl::Status NodesUnreachable(const absl::Status& cause) {
                                std::string(cause.message()), Command({"up"})});
 }
 
+proto::ConnectTimeout ConnectTimeoutFor(ProcessState peer) {
+  return peer == ProcessState::kPaused ? proto::ConnectTimeout::kShort
+                                       : proto::ConnectTimeout::kLong;
+}
+
 }  // namespace
 
 Connections::Connections(ClusterSpec spec, std::shared_ptr<const Supervisor> supervisor)
@@ -92,18 +97,20 @@ absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> Connections::ToNodes(
 std::shared_ptr<grpc::Channel> Connections::ToNode(const topology::TopologyNode& node,
                                                    ClusterId cluster) const {
   return proto::ConnectToNode(
-      node.address, node.id, [cluster] { return cluster; }, credentials_.value_or(nullptr));
+      node.address, node.id, [cluster] { return cluster; }, credentials_.value_or(nullptr),
+      ConnectTimeoutFor(StateOf(node.id.value())));
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToCompute(const ComputeRecord& compute) const {
-  return proto::Connect(compute.address, credentials_.value_or(nullptr),
-                        proto::tls::kComputeServer);
+  return proto::Connect(compute.address, credentials_.value_or(nullptr), proto::tls::kComputeServer,
+                        ConnectTimeoutFor(StateOf(compute.id)));
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToMount(const topology::HostPort& address) const {
   // The explicit scheme keeps an announced host such as "unix" from selecting another one.
   return proto::Connect(absl::StrCat("dns:///", address.host, ":", address.port),
-                        credentials_.value_or(nullptr), proto::tls::kMountServer);
+                        credentials_.value_or(nullptr), proto::tls::kMountServer,
+                        proto::ConnectTimeout::kLong);
 }
 
 }  // namespace hexad::control

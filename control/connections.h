@@ -50,7 +50,7 @@ class Connections {
   // Does not consult the supervisor, so a recovery can use it.
   absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectEngineUnchecked(Duration timeout) const;
 
-  // These connect at the first call, and do not check StateOf().
+  // These connect at the first call, even to a process that is down.
   absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> ToNodes(
       std::vector<topology::TopologyNode> nodes) const;
   // With `cluster`, a node of any other cluster rejects the calls.

@@ -29,9 +29,8 @@ constexpr int kCallerTimeoutMs = 5'000;
 
 constexpr int kFirstRetryMs = 20;
 constexpr int kLastRetryMs = 250;
-constexpr int kAttemptMs = 500;  // how long one attempt to connect may take
-// With a handshake: another round trip, and CPU time that each repeated attempt would waste.
-constexpr int kTlsAttemptMs = 3000;
+constexpr int kShortAttemptMs = 500;
+constexpr int kLongAttemptMs = 3000;
 constexpr int kDnsIntervalMs = 1000;  // gRPC's default is 30 s
 
 using InterceptorFactory = grpc::experimental::ClientInterceptorFactoryInterface;
@@ -62,16 +61,16 @@ std::shared_ptr<grpc::ChannelCredentials> ClientCredentials(const tls::Credentia
   return credentials == nullptr ? grpc::InsecureChannelCredentials() : credentials->ForChannel();
 }
 
-grpc::ChannelArguments ClientArguments(const tls::Credentials* credentials,
-                                       const char* server_name) {
+grpc::ChannelArguments ClientArguments(const tls::Credentials* credentials, const char* server_name,
+                                       ConnectTimeout timeout) {
+  const bool is_long = credentials != nullptr || timeout == ConnectTimeout::kLong;
   grpc::ChannelArguments arguments;
   if (credentials != nullptr) arguments.SetSslTargetNameOverride(server_name);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a connection of its own
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstRetryMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastRetryMs);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
-                   credentials == nullptr ? kAttemptMs : kTlsAttemptMs);
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, is_long ? kLongAttemptMs : kShortAttemptMs);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kDnsIntervalMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
@@ -86,20 +85,21 @@ grpc::ChannelArguments ClientArguments(const tls::Credentials* credentials,
 }  // namespace
 
 std::shared_ptr<grpc::Channel> Connect(const std::string& address,
-                                       const tls::Credentials* credentials,
-                                       const char* server_name) {
+                                       const tls::Credentials* credentials, const char* server_name,
+                                       ConnectTimeout timeout) {
   return grpc::CreateCustomChannel(address, ClientCredentials(credentials),
-                                   ClientArguments(credentials, server_name));
+                                   ClientArguments(credentials, server_name, timeout));
 }
 
 std::shared_ptr<grpc::Channel> ConnectToNode(const std::string& address, const NodeId& node,
                                              CurrentCluster cluster,
-                                             const tls::Credentials* credentials) {
+                                             const tls::Credentials* credentials,
+                                             ConnectTimeout timeout) {
   std::vector<std::unique_ptr<InterceptorFactory>> factories;
   factories.push_back(std::make_unique<ReceiverMetadata>(node, std::move(cluster)));
   return grpc::experimental::CreateCustomChannelWithInterceptors(
-      address, ClientCredentials(credentials), ClientArguments(credentials, tls::kNodeServer),
-      std::move(factories));
+      address, ClientCredentials(credentials),
+      ClientArguments(credentials, tls::kNodeServer, timeout), std::move(factories));
 }
 
 void AddListener(grpc::ServerBuilder& builder, const std::string& address,

@@ -26,19 +26,28 @@ namespace tls {
 class Credentials;
 }
 
+// How long one attempt to connect may take. The calls that wait for it then fail, whatever their
+// deadline. With TLS it is always long: each repeated handshake would waste CPU time.
+enum class ConnectTimeout {
+  kShort,  // for a caller that retries, and must notice a peer's return quickly
+  kLong,   // for a caller that asks once, and would report a busy peer as unreachable
+};
+
 // A channel with a connection of its own to host:port. It connects at the first call, and again
 // whenever the connection is lost, within a quarter of a second of the peer's return.
 // `server_name` is what the peer's certificate must name (tls/roles.h).
 std::shared_ptr<grpc::Channel> Connect(const std::string& address,
                                        const tls::Credentials* credentials = nullptr,
-                                       const char* server_name = tls::kNodeServer);
+                                       const char* server_name = tls::kNodeServer,
+                                       ConnectTimeout timeout = ConnectTimeout::kShort);
 
 // The same to a storage node: every call names its receiver (receiver.h). `cluster` runs in the
 // calling thread as each call starts. Without it, calls name only the node.
 using CurrentCluster = std::function<ClusterId()>;
 std::shared_ptr<grpc::Channel> ConnectToNode(const std::string& address, const NodeId& node,
                                              CurrentCluster cluster = nullptr,
-                                             const tls::Credentials* credentials = nullptr);
+                                             const tls::Credentials* credentials = nullptr,
+                                             ConnectTimeout timeout = ConnectTimeout::kShort);
 
 // Long-lived callers replace a channel of this age if its calls fail with UNAVAILABLE. gRPC backs off
 // for up to two minutes after failed DNS lookups, and keeps a connection to the wrong node forever.

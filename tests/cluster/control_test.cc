@@ -4,8 +4,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "control/cluster.h"
@@ -64,6 +66,17 @@ class ControlTest : public testing::Test {
   ScratchCluster local_;
   absl::StatusOr<control::Cluster> remote_;
 };
+
+TEST_F(ControlTest, StatusWaitsForANodeThatIsSlowToAcceptAConnection) {
+  const pid_t node = local_.Look().nodes.front().pid;
+  ASSERT_GT(node, 0);
+  ASSERT_EQ(kill(node, SIGSTOP), 0);
+  const std::jthread resume([node] {
+    std::this_thread::sleep_for(control::Millis(1'000));
+    EXPECT_EQ(kill(node, SIGCONT), 0);
+  });
+  EXPECT_EQ(control::Look(*remote_).nodes.front().state, control::NodeState::kUp);
+}
 
 TEST_F(ControlTest, CreatesClonesAndBacktracksAVolume) {
   const auto engine = remote_->ConnectEngine();
