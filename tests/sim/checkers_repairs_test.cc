@@ -90,6 +90,16 @@ TEST(Copies, OnlyARestoredMemberRestartsAnUnfinishedFill) {
   }
 }
 
+TEST(Copies, ARestoreExcusesNoLaterFill) {
+  auto h = OfCopies();
+  h.StartFirstEpoch();
+  h.Tell(DiskRestored{0});
+  h.Restart(0);
+  h.Tell(FillBegan{0, kPg});
+  h.Persist(0, {storage_node::DropTimeline{kPg, kTimeline}});
+  EXPECT_THAT(h.failure(), HasSubstr("the live timeline"));
+}
+
 TEST(Copies, ALearnerNeedsTheTimelinesOfTheMemberThatItReplaces) {
   for (const bool copied : {false, true}) {
     auto h = OfCopies();

@@ -25,6 +25,7 @@ void CopiesChecker::See(const Event& event) {
   } else if (const auto* ended = std::get_if<FillEnded>(&event)) {
     filling_after_restore_.erase({ended->node, ended->pg});
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
+    restored_.erase(started->node);  // its stored fills began just before this event
     std::erase_if(stored_, [&](const auto& entry) { return entry.first.first == started->node; });
     ForEachMeta(
         event, [this](auto disk, const auto& key, const auto& value) { OnMeta(disk, key, value); });

@@ -38,7 +38,7 @@ class CopiesChecker : public Checker {
   std::map<PgId, Timelines> users_;  // those whose manifest, on a write quorum, lists the PG
   std::map<std::pair<PgId, MembershipEpoch>, Timelines> users_at_;
   Timelines dropped_;
-  std::set<NodeIndex> restored_;
+  std::set<NodeIndex> restored_;  // and not started since
   std::set<std::pair<NodeIndex, PgId>> filling_after_restore_;
   // Each stored timeline, with its ancestors.
   std::map<std::pair<NodeIndex, PgId>, std::map<TimelineId, Timelines>> stored_;
