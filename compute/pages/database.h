@@ -49,7 +49,7 @@ struct Snapshot {
 class Database {
  public:
   explicit Database(std::shared_ptr<Volume> volume, ReplicaHooks hooks = {});
-  // As of a position in the past, for ever: nothing can be written.
+  // Read-only. Its pages agree only if `read_point` ends a commit: see LastCommitUpTo.
   static absl::StatusOr<std::shared_ptr<Database>> AsOf(std::shared_ptr<Volume> volume,
                                                         Lsn read_point, ReplicaHooks hooks = {});
 

@@ -62,7 +62,7 @@ absl::StatusOr<std::shared_ptr<Database>> Databases::Find(const std::string& nam
     const auto position = PositionIn(name.substr(at + 1));
     if (!position.ok()) return position.status();
     auto commit = position->IsNone() ? position : LastCommitUpTo(**volume, *position);
-    // The past stays readable without a write quorum.
+    // Point-in-time reads must work without a write quorum.
     if (UserErrorOf(commit.status()) == UserError::kReadOnly) commit = position;
     if (!commit.ok()) return commit.status();
     return Database::AsOf(*std::move(volume), *commit, hooks_);

@@ -239,7 +239,7 @@ class SqlReplicas(ClusterTest):
                 with Session(address, f"main@{lsn}") as session:
                     self.assertEqual(session.run(query), [1, 1] if lsn == after else [])
 
-    def check_the_past_without_a_write_quorum(self):
+    def check_point_in_time_read_without_a_write_quorum(self):
         before, address = self.add_row_to_undo(), self.volume()["sql"]
         self.hexad("kill", "n1,n3,n5", "--force")
         self.wait_for("the writer to notice", lambda: "READ_ONLY" in self.attempt(
