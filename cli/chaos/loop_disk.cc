@@ -36,7 +36,10 @@ const char* FindMissing() {
   if (!RunTool({"mkfs.ext4", "-V"}).ok() || !RunTool({"losetup", "-f"}).ok()) {
     return "needs mkfs.ext4 and loop devices";
   }
-  if (unshare(CLONE_NEWNS) != 0 || mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) != 0) {
+  // Private from the host, then shared with the namespaces of database servers: a disk that stays
+  // mounted in one of them would still be shut down after a power cut.
+  if (unshare(CLONE_NEWNS) != 0 || mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) != 0 ||
+      mount("", "/", "", MS_REC | MS_SHARED, nullptr) != 0) {
     return "needs a mount namespace of its own";
   }
   return nullptr;

@@ -44,7 +44,8 @@ class Soak(ChaosTest):
 
     @unittest.skipUnless(HAS_LOOP_DISKS, "needs root")
     def test_power_cuts(self):
-        self.soak("pages", "2s power-cut az:a,az:b,az:c", seconds=0)
+        for workload in "pages", "postgres":  # a server has its own mount namespace
+            self.soak(workload, "2s power-cut az:a,az:b,az:c", seconds=0)
 
     def test_random_faults_are_saved_and_replayed(self):
         first = self.chaos("--seed", SEED, "--seconds", "15s")
