@@ -4,6 +4,7 @@ import datetime
 import http.client
 import json
 import os
+import pathlib
 import signal
 import ssl
 import threading
@@ -14,9 +15,10 @@ import botocore.credentials
 import botocore.exceptions
 
 from clients import table
-from harness import attempt, main
+from harness import attempt, check, main
 from hosted import HOSTS, HostedTest
 
+POSTRM = pathlib.Path(__file__).resolve().parents[3] / "cluster-scripts/deploy/debian/postrm"
 KEY = {"id": {"S": "a"}}
 SECRET = "0123456789abcdef"
 TARGET = {"X-Amz-Target": "DynamoDB_20120810.ListTables"}
@@ -122,6 +124,13 @@ class Hosts(HostedTest):
         self.assertEqual(db.get_item(TableName="orders", Key=key)["Item"]["uses"], {"N": str(len(done))})
         return writer
 
+    def check_a_purge_leaves_no_key(self):
+        root = self.scratch / "purged"
+        self.hexad("join", self.directory / f"{HOSTS[0]}.tar", "--root", root)
+        self.assertTrue((root / "etc/hexad/dynamodb/keys").exists())
+        check("env", f"DPKG_ROOT={root}", POSTRM, "purge")
+        self.assertEqual(list(root.glob("etc/hexad/*")), [])
+
     def test_three_hosts(self):
         self.client(self.roles()[1]).create_table(**table("orders", id="S"))
         shop = next(volume for volume in self.json("status")["volumes"] if volume["name"] == "shop")
@@ -130,6 +139,7 @@ class Hosts(HostedTest):
             self.assertEqual(self.client(host, f"shop@{shop['vdl']}").list_tables()["TableNames"], ["orders"])
         self.check_signatures()
         self.check_keys()
+        self.check_a_purge_leaves_no_key()
         self.check_failover(signal.SIGKILL)
         self.wait_for("every host to serve", lambda: not self.json("status")["dynamodb_problems"])
         hung = self.check_failover(signal.SIGSTOP)
