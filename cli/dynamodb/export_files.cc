@@ -6,10 +6,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/line_reader.h"
+#include "cli/format.h"
 #include "compute/dynamodb/tables/keys.h"
 #include "compute/dynamodb/values/json_reader.h"
 #include "control/base/explain.h"
 #include "control/base/paste.h"
+#include "process/line_file.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -19,6 +21,7 @@ namespace fs = std::filesystem;
 
 constexpr size_t kMaxExportFiles = 100'000;
 constexpr char kFileManifest[] = "manifest-files.json";
+constexpr char kSummaryManifest[] = "manifest-summary.json";
 
 absl::Status UnusableExport(
     const std::string& path, const std::string& why,
@@ -31,13 +34,41 @@ absl::StatusOr<std::set<fs::path>> FilesBelow(const std::string& directory) {
   std::error_code error;
   for (fs::recursive_directory_iterator at(directory, error); !error && at != fs::end(at);
        at.increment(error)) {
-    if (!at->path().filename().string().starts_with('.')) files.insert(at->path());
+    if (at->path().filename().string().starts_with('.')) {
+      at.disable_recursion_pending();
+    } else {
+      files.insert(at->path());
+    }
     if (files.size() > kMaxExportFiles)
       return UnusableExport(directory, "it has more than 100,000 files",
                             "name the export's own directory");
   }
   if (error) return UnusableExport(directory, error.message(), "check the path");
   return files;
+}
+
+// Only the summary shows that the list of files has lost whole lines.
+absl::Status CheckAgainstSummary(const fs::path& manifest, const std::vector<ExportFile>& files) {
+  const fs::path summary = manifest.parent_path() / kSummaryManifest;
+  std::error_code error;
+  if (!fs::exists(summary, error) && !error) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const process::LineFile file, process::ReadLineFile(summary));
+  std::string text;
+  for (const process::Line& line : file.lines) text += line.text;
+  uint64_t listed = 0;
+  for (const ExportFile& one : files) listed += one.items.value_or(0);
+  uint64_t exported = 0;
+  const absl::Status parsed = dynamodb::Json::Parse(text, [&](dynamodb::Json json) {
+    exported = static_cast<uint64_t>(json["itemCount"].integer());
+    return absl::OkStatus();
+  });
+  if (!parsed.ok()) return UnusableExport(summary, "it is not JSON");
+  if (listed >= exported) return absl::OkStatus();
+  return UnusableExport(manifest,
+                        absl::StrCat("it lists ", Count(listed, "item"), ", but ", kSummaryManifest,
+                                     " says ", exported),
+                        "copy the export again; if you left items out on purpose, delete " +
+                            control::Quoted(summary));
 }
 
 // Keys are those of the bucket, so only their last part is used. A file may have been unpacked.
@@ -58,10 +89,12 @@ absl::StatusOr<std::vector<ExportFile>> FilesInManifest(const fs::path& manifest
   };
   for (LineReader lines(manifest);;) {
     const auto line = lines.Next();
-    if (line.ok() && line->empty()) return files;
+    if (line.ok() && line->empty()) break;
     const absl::Status added = line.ok() ? dynamodb::Json::Parse(*line, add) : line.status();
     if (!added.ok()) return UnusableExport(lines.place(), std::string(added.message()));
   }
+  RETURN_IF_ERROR(CheckAgainstSummary(manifest, files));
+  return files;
 }
 
 absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& directory) {
@@ -77,7 +110,7 @@ absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& dire
   for (const fs::path& path : all) {
     if (path.filename() == kFileManifest) manifests.push_back(path);
     is_from_aws = is_from_aws || path.filename() == "_started" ||
-                  path.filename() == "manifest-summary.json" || path.filename() == "AWSDynamoDB";
+                  path.filename() == kSummaryManifest || path.filename() == "AWSDynamoDB";
     const bool is_data =
         path.extension() == ".json" || path.extension() == ".jsonl" || path.extension() == ".gz";
     if (is_data && !path.filename().string().starts_with("manifest-")) files.push_back({path});

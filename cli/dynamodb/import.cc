@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/export_files.h"
 #include "cli/dynamodb/line_reader.h"
@@ -61,6 +62,19 @@ absl::StatusOr<nlohmann::json> DefinitionOf(const ImportOptions& options) {
   return definition;
 }
 
+// Without the counts and states that change between two runs of describe-table.
+std::string SchemaOf(const nlohmann::json& definition) {
+  const nlohmann::json leaves = definition.flatten();
+  nlohmann::json schema;
+  for (const auto& [path, value] : leaves.items()) {
+    for (const char* part : {"/KeySchema/", "/AttributeDefinitions/", "/IndexName", "/Projection/",
+                             "/StreamSpecification/"}) {
+      if (absl::StrContains(path, part)) schema[path] = value;
+    }
+  }
+  return schema.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
 absl::Status CheckExportLine(dynamodb::Json line) {
   if (line["Item"]) return dynamodb::ParseItem(line["Item"]).status();
   return absl::InvalidArgumentError(line["Keys"] ? "incremental exports are not supported"
@@ -74,9 +88,7 @@ class Importer {
       : session_(session), api_(api), table_(std::move(table)) {}
 
   absl::StatusOr<uint64_t> Run(const Export& source, nlohmann::json request) {
-    source_ = absl::BytesToHexString(dynamodb::KeyHash(
-        source.fingerprint +
-        request["KeySchema"].dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)));
+    source_ = absl::BytesToHexString(dynamodb::KeyHash(source.fingerprint + SchemaOf(request)));
     request["Source"] = source_;
     RETURN_IF_ERROR(Begin(request));
     Progress progress("importing", "items", session_.progress);
@@ -106,7 +118,7 @@ class Importer {
     if (dynamodb::ErrorType(begun.status()) == dynamodb::kInUseError) {
       return control::Refused(
           {"table " + table_ + " exists",
-           "it is complete, or is being filled from other files or with another key",
+           "it is complete, or is being filled from other files or with another definition",
            "choose another name, or delete that table"});
     }
     RETURN_IF_ERROR(begun.status());

@@ -1,12 +1,13 @@
 """Backups, imports, hot keys and throttling (docs/guides/dynamodb.md)."""
 import gzip
 import json
+import shutil
 import signal
 import subprocess
 import time
 
-from clients import run_load, sdk
-from harness import FAILED, REFUSED, main
+from clients import run_load, sdk, table
+from harness import FAILED, REFUSED, USAGE, main
 from harness.case import now
 from harness.metrics import scrape
 from notation import INVALID, NOT_FOUND, TablesTest, column, definitions, index, item, puts
@@ -83,6 +84,10 @@ class Tools(TablesTest):
         self.wait_for("some items", lambda: self.send("DescribeTable")[1].get("Table", {}).get("ItemCount"))
         first.send_signal(signal.SIGKILL)
         self.expect(NOT_FOUND, "Scan")
+        definition = self.scratch / "indexed.json"
+        definition.write_text(json.dumps(table("large", p="S") | {"GlobalSecondaryIndexes": [index("by_p", "p")]}))
+        refusal = self.hexad(*words[:4], "--definition", definition, *words[6:], code=REFUSED)
+        self.assertIn("another definition", refusal)
         self.assertRegex(self.hexad(*words), "resuming after .*\nimported 30,002 items from 3 files")
         self.assertEqual(sorted(int(one["n"]["N"]) for one in self.scan()), list(range(-2, 30_000)))
         self.hexad(*words, code=REFUSED)
@@ -105,6 +110,18 @@ class Tools(TablesTest):
             words = self.export(f"bad{number}", {"a.json.gz": contents}, {"a.json.gz": 601})
             self.assertRegex(self.hexad(*words, code=FAILED), f"data/a.json.gz:{expected}")
             self.expect(NOT_FOUND, "DescribeTable")
+
+    def check_a_manifest_that_lost_a_line(self):
+        words = self.export("cut", {"a.json": lines([1, 2]).encode(), "b.json": lines([3]).encode()}, {"a.json": 2})
+        summary = next(words[3].rglob("manifest-files.json")).with_name("manifest-summary.json")
+        for contents, expected in (('{"itemCount": 3}', "files.json.*\n.*lists 2 items.* says 3"),
+                                   ('{"itemCount": ', "summary.json.*\n.*JSON")):
+            summary.write_text(contents)
+            self.assertRegex(self.hexad(*words, code=USAGE), expected)
+            self.expect(NOT_FOUND, "DescribeTable")
+        summary.write_text(json.dumps({"itemCount": 2}, indent=2))
+        shutil.copytree(summary.parent, words[3] / ".snapshot")  # hidden, so it is no second export
+        self.assertIn("imported 2 items", self.hexad(*words))
 
     def check_top(self):
         self.create("skewed")
