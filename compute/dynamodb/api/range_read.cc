@@ -15,6 +15,14 @@ namespace {
 constexpr size_t kMaxResultBytes = size_t{1} << 20;  // before the filter
 // After many deletions, a megabyte of items may be spread over any number of leaves.
 constexpr size_t kMaxLoadedBytes = size_t{32} << 20;
+// A filter may read all its values again for each item.
+constexpr size_t kMaxFilteredBytes = size_t{256} << 20;
+
+size_t LiteralBytesOf(const Expression& expression) {
+  size_t bytes = expression.literal ? ValueSize(*expression.literal) : 0;
+  for (const Expression& argument : expression.arguments) bytes += LiteralBytesOf(argument);
+  return bytes;
+}
 
 class RangeReader {
  public:
@@ -24,6 +32,7 @@ class RangeReader {
         table_(table),
         index_(read.index.empty() ? nullptr : table.FindIndex(read.index)),
         schema_(index_ != nullptr ? index_->key : table.key),
+        literal_bytes_(LiteralBytesOf(read.clauses.condition)),
         usage_(read.usage) {}
 
   absl::StatusOr<std::string> Run() {
@@ -121,6 +130,7 @@ class RangeReader {
     bytes_ += ItemSize(entry);
     const bool more = std::cmp_less(++scanned_, read_.limit) &&
                       bytes_ + fetched_bytes_ < kMaxResultBytes &&
+                      scanned_ * literal_bytes_ < kMaxFilteredBytes &&
                       store_.pager().loaded_bytes() < kMaxLoadedBytes && !out_.IsFull();
     if (!more) last_key_ = PositionOf(entry);
     if (!Holds(read_.clauses.condition, fetches_ ? fetched : entry)) return more;
@@ -137,6 +147,7 @@ class RangeReader {
   const Table& table_;
   const Index* const index_;
   const KeySchema& schema_;
+  const size_t literal_bytes_;  // of the filter
   bool fetches_ = false;
 
   Usage usage_;

@@ -66,7 +66,8 @@ absl::StatusOr<Expression> TranslateCondition(std::string_view name, Json json) 
 
 absl::StatusOr<UpdateAction> TranslateAction(const Path& path, Json json) {
   using Kind = UpdateAction::Kind;
-  if (AttributeOf(path).empty()) return Invalid("AttributeUpdates has an empty attribute name");
+  if (!IsAttributeName(AttributeOf(path)))
+    return Invalid("An attribute name in AttributeUpdates has 1 to 65535 bytes");
   const std::string_view action = json["Action"].text("PUT");
   if (!json["Value"]) {
     if (action == "DELETE") return UpdateAction{Kind::kRemove, path};

@@ -26,8 +26,8 @@ absl::StatusOr<Placeholders> Placeholders::Parse(Json request) {
   }
   Placeholders all;
   for (const auto& [placeholder, name] : request[ParameterOf('#')].members()) {
-    if (name.text().empty())
-      return Invalid(Quote(placeholder), " stands for an empty attribute name");
+    if (!IsAttributeName(name.text()))
+      return Invalid(Quote(placeholder), " must stand for an attribute name of 1 to 65535 bytes");
     RETURN_IF_ERROR(all.Add('#', placeholder, {Type::kString, name.string()}));
   }
   for (const auto& [placeholder, json] : request[ParameterOf(':')].members()) {

@@ -14,7 +14,7 @@ namespace hexad::dynamodb {
 
 // Half of an MTR's limit, which leaves room for the rest of the commit and for one more item.
 inline constexpr size_t kMaxEditedBytes = size_t{32} << 20;
-// A batch begins no further item beyond this, so none of its items fails halfway.
+// A batch begins no further item beyond this, so only the largest items make all of it fail.
 inline constexpr size_t kMaxBatchEditedBytes = kMaxEditedBytes / 2;
 
 struct ItemChange {

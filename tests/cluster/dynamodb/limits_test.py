@@ -7,7 +7,7 @@ import time
 
 from harness import main
 from http_cases import HttpCases
-from notation import INVALID, MALFORMED, TablesTest, column, definitions, expressions, index, item, puts
+from notation import INVALID, MALFORMED, TablesTest, column, definitions, expressions, index, item, puts, values
 
 KEY = item(p="a")
 MAX_ITEM_BYTES = 400 << 10
@@ -62,6 +62,26 @@ class LimitsTest(HttpCases, TablesTest):
         self.expect_limit(MAX_ITEM_BYTES - 3, "UpdateItem",
                           lambda n: {"Key": KEY} | expressions({"v": "x" * n}, Update="SET v = :v"))
         self.expect_limit(65535, "PutItem", lambda n: {"Item": item(p="a", **{"x" * n: 1})})
+        for error, name in (None, "é" * 32767), (INVALID, "é" * 32768):  # bytes count, not characters
+            self.expect(error, "UpdateItem", Key=KEY, UpdateExpression="SET #n = p",
+                        ExpressionAttributeNames={"#n": name})
+            self.expect(error, "UpdateItem", Key=KEY, AttributeUpdates={name: {"Value": {"N": "1"}}})
+
+    def check_a_filter_with_large_values_shortens_the_page(self):
+        self.load(keys(20))
+        pages = self.pages("Scan", **expressions({"v": "x" * (1 << 20)}, Filter=" OR ".join(["contains(:v, p)"] * 32)))
+        self.assertEqual(column(pages, "ScannedCount"), [8, 8, 4])
+
+    def check_a_batch_of_statements_stores_no_half_item(self):
+        self.create("wide", {"p": "S", "r": "S"}, AttributeDefinitions=definitions(p="S", r="S", g="S"),
+                    GlobalSecondaryIndexes=[index(f"global{n}", "g") for n in range(20)],
+                    LocalSecondaryIndexes=[index(f"local{n}", "p", "g") for n in range(5)])
+        insert = "INSERT INTO wide VALUE {'p': ?, 'r': 'r', 'g': 'g', 'v': ?}"
+        # With their index entries, these take 10, 4 and 20 MiB.
+        self.expect(INVALID, "BatchExecuteStatement", Statements=[
+            {"Statement": insert, "Parameters": values(p, v)}
+            for p, v in (("a", "x" * 400_000), ("b", "x" * 150_000), ("c", [""] * 409_000))])
+        self.assertEqual(self.describe()["ItemCount"], 0)
 
     def check_updates_that_multiply_an_item(self):
         self.put(p="a", v=[None] * 200_000)

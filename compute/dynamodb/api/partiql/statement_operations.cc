@@ -47,7 +47,7 @@ absl::StatusOr<Plan> PlanSelect(const Request& request, const Statement& stateme
   return std::bind_front(RunRangeRead, std::move(read));
 }
 
-// Returns the item to show, if any. After an error with a type, nothing has changed.
+// Returns the item to show, if any. Within kMaxEditedBytes, an error with a type changes nothing.
 absl::StatusOr<std::optional<Item>> RunOnOneItem(const Statement& statement, Store& store,
                                                  Usage& usage) {
   if (statement.action.kind == ItemAction::Kind::kCheck)
@@ -83,6 +83,8 @@ absl::StatusOr<std::string> RunStatements(const std::vector<absl::StatusOr<State
     } else if (!out.Text("TableName", statement->action.table).IsFull() &&
                store.pager().edited_bytes() < kMaxBatchEditedBytes) {
       result = RunOnOneItem(*statement, store, usage);
+      // It may have failed halfway, and only the whole request can be undone.
+      if (!result.ok() && store.pager().edited_bytes() > kMaxEditedBytes) return result.status();
     }
     if (!result.ok() && ReasonCodeOf(result.status()).empty()) return result.status();
     if (!result.ok()) WriteStatementError(out, result.status());
