@@ -195,7 +195,8 @@ absl::StatusOr<std::string> RestoreTableToPointInTime(const Request& request, Si
       site.ReadAt(lsn, PlanSurvey(source, backup, " did not exist at that time")).status());
   RETURN_IF_ERROR(AddNew(site, backup, lsn));
   auto response = BeginRestore(request, site, backup);
-  if (!response.ok()) RETURN_IF_ERROR(RemoveLeftovers(site, backup.clone));
+  // Its error would hide that the restore may have begun. The job thread repeats it.
+  if (!response.ok()) RemoveLeftovers(site, backup.clone).IgnoreError();
   return response;
 }
 
