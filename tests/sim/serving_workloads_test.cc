@@ -29,10 +29,11 @@ TEST(ServingWorkloads, DynamodbReachesEveryJobAndOutcome) {
   for (uint64_t seed = 1; seed <= 20; ++seed) CountDynamodbCases(seed, counts);
   for (const char* outcome :
        {"job of kind 0", "job of kind 1", "job of kind 2", "job of kind 3", "job of kind 4",
-        "a batch is partial", "changes are forgotten", "a region is lost", "a restore continues",
-        "the consumer starts again", "GetItem RETRY", "UpdateItem FENCED",
-        "UpdateItem ConditionalCheckFailedException", "TransactWriteItems COMMIT_UNKNOWN",
-        "TransactWriteItems TransactionCanceledException", "PutItem ValidationException"}) {
+        "a batch is partial", "changes are forgotten", "a forgotten write expires",
+        "a region is lost", "a restore continues", "the consumer starts again", "GetItem RETRY",
+        "UpdateItem FENCED", "UpdateItem ConditionalCheckFailedException",
+        "TransactWriteItems COMMIT_UNKNOWN", "TransactWriteItems TransactionCanceledException",
+        "PutItem ValidationException"}) {
     EXPECT_GT(counts[outcome], 5U) << outcome;
   }
 }

@@ -110,7 +110,9 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
   ASSIGN_OR_RETURN(const WriteUnits units, ApplyChange(store, *table, change));
   // Also a write that changes nothing here must win over an earlier one in another region.
   if (table->pairing.exists() && action->kind != Kind::kCheck)
-    RETURN_IF_ERROR(ChangeFeed(store, *table).Record(key, action->item, !Exists(change.after)));
+    RETURN_IF_ERROR(
+        ChangeFeed(store, *table)
+            .Record(key, Exists(change.after) ? Item() : KeyOf(table->key, action->item)));
   const Item& known = exists ? change.before : action->item;
   RETURN_IF_ERROR(
       usage.AddWrite(store, *table, Exists(change.after) ? change.after : known, units));

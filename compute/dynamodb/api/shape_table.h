@@ -181,10 +181,12 @@ HexadListPairings struct
 Regions list 0 7 Name
 HexadSetPeers struct !TableName:Name !Region:Name !Before:Regions !After:Regions Seed:Name
 HexadReadChanges struct !TableName:Name !Source:Name !Reader:Name !After:Exact CopyFrom:Text
-Change struct !Item Deleted:Bool Number:Exact Time:Exact Origin:Name
+Change struct !Item Deleted:Bool Number:Exact Time:Exact Origin:Name Hops:Exact
 Changes list 0 512 Change
 FeedHead struct !Last:Exact !Clock:Exact !OwnStamp:Exact !Confirmed:Exact !Forgotten:Exact
-HexadApplyChanges struct +HexadReadChanges +FeedHead !Changes End:Exact
+Stamp struct !Origin:Name !Time:Exact
+Seen list 0 7 Stamp
+HexadApplyChanges struct +HexadReadChanges +FeedHead Seen !Changes End:Exact
 )";
 
 }  // namespace hexad::dynamodb

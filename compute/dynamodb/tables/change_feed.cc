@@ -41,6 +41,8 @@ absl::StatusOr<std::vector<std::pair<std::string, Version>>> ChangeFeed::ReadAft
 }
 
 absl::StatusOr<bool> ChangeFeed::IsNews(std::string_view key, const Stamp& stamp) {
+  // Only an expiry lacks a time, or comes back to the region of its write.
+  if (stamp.time_us == 0 || stamp.region == table_.pairing.region) return false;
   // A new region passes on changes that were forgotten here before it joined.
   const PeerRegion* origin = table_.pairing.FindPeer(stamp.region);
   if (origin != nullptr && stamp.time_us <= origin->seen_us) return false;
@@ -48,19 +50,26 @@ absl::StatusOr<bool> ChangeFeed::IsNews(std::string_view key, const Stamp& stamp
   return !held.has_value() || held->stamp < stamp;
 }
 
-absl::Status ChangeFeed::Record(const std::string& key, const Item& item, bool is_deleted,
-                                const std::optional<Stamp>& stamp) {
+absl::Status ChangeFeed::Record(const std::string& key, const Item& deleted_key,
+                                const std::optional<Stamp>& stamp, uint64_t hops) {
   ASSIGN_OR_RETURN(FeedHead head, Head());
   ASSIGN_OR_RETURN(const auto replaced, Find(key));
   if (!stamp.has_value()) head.own_stamp_us = std::max(store_.now_ms() * 1000, head.clock_us + 1);
   Version version{stamp.value_or(Stamp{head.own_stamp_us, table_.pairing.region}),
-                  ++head.last_number};
-  if (is_deleted) version.deleted_key = EncodeItem(KeyOf(table_.key, item));
+                  ++head.last_number, "", hops};
+  if (Exists(deleted_key)) version.deleted_key = EncodeItem(deleted_key);
   head.clock_us = std::max(head.clock_us, version.stamp.time_us);
   if (replaced.has_value()) RETURN_IF_ERROR(feed_.Erase(OrderedInteger(replaced->number)).status());
   RETURN_IF_ERROR(feed_.Put(OrderedInteger(version.number), key).status());
   RETURN_IF_ERROR(versions_.Put(key, EncodeRecord(version)).status());
   return Save(head);
+}
+
+absl::Status ChangeFeed::RecordExpiry(const std::string& key, const Item& deleted_key) {
+  // The TTL attribute is part of the key, so no write can renew the item.
+  if (!IsExpiry(table_, deleted_key)) return Record(key, deleted_key);
+  ASSIGN_OR_RETURN(const auto held, Find(key));
+  return Record(key, deleted_key, held.has_value() ? held->stamp : Stamp{0, table_.pairing.region});
 }
 
 absl::Status ChangeFeed::AdvanceClock(uint64_t to_us) {

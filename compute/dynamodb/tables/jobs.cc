@@ -48,8 +48,9 @@ absl::StatusOr<bool> ExpireItems(Store& store, const Table& table, size_t limit)
     if (!expected.has_value() || expected->key != entry.key) return DamagedPage(index->root);
     RETURN_IF_ERROR(ApplyChange(store, table, change).status());
     if (table.pairing.exists())
-      RETURN_IF_ERROR(
-          ChangeFeed(store, table).Record(change.key, change.before, /*is_deleted=*/true));
+      RETURN_IF_ERROR(ChangeFeed(store, table)
+                          .RecordExpiry(change.key, KeyOf(index->key, change.before,
+                                                          KeyOf(table.key, change.before))));
     if (store.is_step_full()) break;
   }
   return !entries.empty();

@@ -117,6 +117,11 @@ std::string FormatNumber(std::string_view number) {
   return negative ? '-' + text : text;
 }
 
+std::string FormatScientific(std::string_view number) {
+  const auto [negative, digits, scale] = Unpack(number);
+  return digits.empty() ? "0" : Concat(negative ? "-" : "", digits, "E", scale);
+}
+
 absl::StatusOr<std::string> AddNumbers(std::string_view a, std::string_view b) {
   Decimal sum = Unpack(a);
   Decimal other = Unpack(b);

@@ -12,6 +12,8 @@ namespace hexad::dynamodb {
 absl::StatusOr<std::string> ParseNumber(std::string_view text);
 // Without an exponent.
 std::string FormatNumber(std::string_view number);
+// Such as "15E-1". An item with FormatNumber's zeros can exceed the size of a request.
+std::string FormatScientific(std::string_view number);
 absl::StatusOr<std::string> AddNumbers(std::string_view a, std::string_view b);
 std::string NegateNumber(std::string_view number);
 // Its share of an item's size.

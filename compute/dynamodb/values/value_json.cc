@@ -65,9 +65,10 @@ absl::StatusOr<Value> ParseContents(Type type, Json json) {
   return value;
 }
 
-void WriteContents(JsonWriter& out, std::string_view name, const Value& value) {
+void WriteContents(JsonWriter& out, std::string_view name, const Value& value,
+                   NumberFormat format) {
   if (value.type == Type::kString) out.Text(name, value.bytes);
-  if (value.type == Type::kNumber) out.Text(name, FormatNumber(value.bytes));
+  if (value.type == Type::kNumber) out.Text(name, format(value.bytes));
   if (value.type == Type::kBinary) out.Text(name, absl::Base64Escape(value.bytes));
   if (value.type == Type::kBool) out.Bool(name, !value.bytes.empty());
   if (value.type == Type::kNull) out.Bool(name, true);
@@ -75,7 +76,7 @@ void WriteContents(JsonWriter& out, std::string_view name, const Value& value) {
   value.type == Type::kMap ? out.Object(name) : out.Array(name);
   for (const Value& element : value.elements) {
     if (!IsSet(value.type)) out.Object(element.name);
-    WriteContents(out, NameOf(element.type), element);
+    WriteContents(out, NameOf(element.type), element, format);
     if (!IsSet(value.type)) out.End();
   }
   out.End();
@@ -106,8 +107,8 @@ absl::StatusOr<Item> ParseItem(Json json) {
   return item;
 }
 
-void WriteItem(JsonWriter& out, std::string_view name, const Item& item) {
-  WriteContents(out, name, item);
+void WriteItem(JsonWriter& out, std::string_view name, const Item& item, NumberFormat format) {
+  WriteContents(out, name, item, format);
 }
 
 }  // namespace hexad::dynamodb

@@ -1,4 +1,5 @@
-// Global tables through partitions, lost and repeated batches, crashes, clock steps, joins and losses.
+// Global tables through partitions, lost and repeated batches, crashes, clock steps, expiry, joins
+// and losses.
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -26,13 +27,15 @@ namespace {
 
 constexpr size_t kRegionKeys = 6;
 constexpr uint64_t kHourMs = 3'600'000;
+constexpr char kDueMark[] = "due";  // begins the value of an item whose TTL has passed
 
 struct SimRegion {
   std::string name;
   MemoryTables tables = {};
   bool is_cut_off = false;
   bool is_lost = false;
-  std::array<Version, kRegionKeys> newest = {};  // that it has held of each key
+  std::array<Version, kRegionKeys> newest = {};      // that it has held of each key
+  std::array<uint64_t, kRegionKeys> unstamped = {};  // the number of its last expiry with time 0
 
   Table table() {
     Store store(tables, 0, 0);
@@ -46,7 +49,8 @@ class RegionsWorld {
       : prng_(seed), run_(run), counts_(counts) {}
 
   void Run() {
-    Call(regions_.emplace_back(SimRegion{"region0"}), "CreateTable", kCreatePlainTable);
+    CreateTable(regions_.emplace_back(SimRegion{"region0"}));
+    for (size_t key = 0; key < kRegionKeys; ++key) writes_[{key, Stamp()}] = "";
     for (size_t key = 0; key < kRegionKeys; key += 2) Write(regions_[0], key);
     Join();
     for (int step = 0; step < 1200 && !run_.failed(); ++step) Step();
@@ -59,6 +63,13 @@ class RegionsWorld {
     run_.Expect(result.ok(), region.name, " ", std::string(operation), ": ",
                 result.status().ToString());
     return result.value_or("{}");
+  }
+
+  void CreateTable(SimRegion& region) {
+    Call(region, "CreateTable", kCreatePlainTable);
+    if (prng_.OneIn(4)) return;
+    Call(region, "UpdateTimeToLive", R"({"TableName": "abc",
+      "TimeToLiveSpecification": {"Enabled": true, "AttributeName": "t"}})");
   }
 
   std::vector<SimRegion*> Live() {
@@ -78,7 +89,7 @@ class RegionsWorld {
     if (event < 8) return Write(region, prng_.Below(kRegionKeys));
     if (event < 45) return Request(other, region);
     if (event < 83) return Deliver();
-    if (event < 95) return RunJobs(region);
+    if (event < 95) return RunJobs(region, /*expires=*/prng_.OneIn(6));
     if (event < 97) region.is_cut_off = prng_.OneIn(4);
     if (event == 97) region.tables.now_ms += prng_.Below(2 * kHourMs) - kHourMs;
     if (event == 98) UpdatePeers(region);
@@ -88,9 +99,10 @@ class RegionsWorld {
   // Two of the large values fill a batch.
   void Write(SimRegion& region, size_t key) {
     if (region.table().is_loading()) return;
+    const bool is_due = prng_.OneIn(2);
     const std::string value =
         prng_.OneIn(3) ? ""
-                       : Concat(prng_.Next(),
+                       : Concat(is_due ? kDueMark : "", prng_.Next(),
                                 std::string(has_large_items_ && prng_.OneIn(2) ? 90'000 : 0, '\1'));
     JsonWriter out;
     out.Text("TableName", "abc")
@@ -98,7 +110,12 @@ class RegionsWorld {
         .Object("k")
         .Text("N", Concat(key))
         .End();
-    if (!value.empty()) out.Object("v").Text("S", value);
+    if (!value.empty()) {
+      out.Object("t")
+          .Text("N", Concat((is_due ? 1'700'000'000 : 1'900'000'000) + prng_.Below(2)))
+          .End();
+      out.Object("v").Text("S", value);
+    }
     Call(region, value.empty() ? "DeleteItem" : "PutItem", out.Finish());
     const Stamp stamp = Look(region, key).first.value_or(Version()).stamp;
     run_.Note({}, region.name, value.empty() ? " deletes " : " writes ", key, " at ",
@@ -122,18 +139,30 @@ class RegionsWorld {
     for (size_t key = 0; key < kRegionKeys; ++key) {
       const auto [version, value] = Look(region, key);
       Version& newest = region.newest[key];
-      if (version.has_value() && version->number != newest.number) {
-        const bool has_origin =
-            std::ranges::count(Live(), version->stamp.region, &SimRegion::name) > 0;
-        run_.Expect(version->stamp >= newest.stamp, "key ", key, " went back to an older write in ",
-                    region.name);
-        run_.Expect(version->stamp != newest.stamp || newest.number == 0 || !has_origin,
-                    "a change of key ", key, " came to ", region.name, " again");
+      if (version.has_value() && version->stamp.time_us == 0) {
+        if (std::exchange(region.unstamped[key], version->number) != version->number)
+          ++counts_["a forgotten write expires"];
+      } else if (version.has_value() && version->number != newest.number) {
+        CheckChange(region, key, *version);
         newest = *version;
       }
-      run_.Expect(region.table().is_loading() || value == writes_[{key, newest.stamp}], "key ", key,
-                  " in ", region.name, " is not its newest write");
+      const auto write = writes_.find({key, newest.stamp});
+      run_.Expect(write != writes_.end(), "no client made the newest write of key ", key, " in ",
+                  region.name);
+      if (write == writes_.end() || region.table().is_loading()) continue;
+      run_.Expect(value == write->second || (value.empty() && write->second.starts_with(kDueMark)),
+                  "key ", key, " in ", region.name, " is not its newest write");
     }
+  }
+
+  void CheckChange(const SimRegion& region, size_t key, const Version& version) {
+    const Version& newest = region.newest[key];
+    const bool has_origin = std::ranges::count(Live(), version.stamp.region, &SimRegion::name) > 0;
+    const bool has_expired = newest.deleted_key.empty() && !version.deleted_key.empty();
+    run_.Expect(version.stamp >= newest.stamp, "key ", key, " went back to an older write in ",
+                region.name);
+    run_.Expect(version.stamp != newest.stamp || newest.number == 0 || !has_origin || has_expired,
+                "a change of key ", key, " came to ", region.name, " again");
   }
 
   void Request(SimRegion& from, SimRegion& to) {
@@ -160,16 +189,18 @@ class RegionsWorld {
     Check(*to);
   }
 
-  void RunJobs(SimRegion& region) {
-    const auto step = [this](Store& store) -> absl::StatusOr<std::string> {
+  void RunJobs(SimRegion& region, bool expires) {
+    const auto step = [this, expires](Store& store) -> absl::StatusOr<std::string> {
       ASSIGN_OR_RETURN(const auto jobs, ListJobs(store));
       for (const Job& job : jobs) {
+        if (job.kind == Job::Kind::kExpireItems && !expires) continue;
         ASSIGN_OR_RETURN(const bool had_work, RunJobStep(store, job, 3));
         if (had_work && job.kind == Job::Kind::kTrimChanges) ++counts_["changes are forgotten"];
       }
       return "";
     };
     run_.Expect(region.tables.Run(step).ok(), "a job failed in ", region.name);
+    if (expires) Check(region);
   }
 
   void UpdatePeers(SimRegion& region, const std::string& seed = "") {
@@ -191,7 +222,7 @@ class RegionsWorld {
     SimRegion& joiner = regions_.emplace_back(SimRegion{Concat("region", regions_.size())});
     for (size_t key = 0; key < kRegionKeys; ++key)
       joiner.newest[key].stamp = seed.newest[key].stamp;
-    Call(joiner, "CreateTable", kCreatePlainTable);
+    CreateTable(joiner);
     for (SimRegion* member : members) UpdatePeers(*member);
     UpdatePeers(joiner, seed.name);
     run_.Note({}, joiner.name, " joins from ", seed.name);
@@ -216,7 +247,7 @@ class RegionsWorld {
       for (SimRegion& to : regions_) {
         for (SimRegion* from : Live()) Request(*from, to);
         while (!in_flight_.empty()) Deliver();
-        RunJobs(to);
+        RunJobs(to, /*expires=*/false);
       }
     }
     for (SimRegion& region : regions_) {

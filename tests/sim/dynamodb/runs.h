@@ -13,7 +13,8 @@ namespace hexad::dynamodb {
 
 // A tree equals a std::map, also after undone requests.
 void RunTree(uint64_t seed, sim::StandaloneRun& run);
-// Two and three regions converge. No item goes back to an older write, and no change arrives twice.
+// Two and three regions converge. No item goes back to an older write, no change arrives twice, and
+// only an item that is due expires.
 void RunRegions(uint64_t seed, sim::StandaloneRun& run, sim::CaseCounts& counts);
 // Through crashes, a restored table equals its source, and exactly the users' backups remain.
 void RunRestores(uint64_t seed, sim::StandaloneRun& run, sim::CaseCounts& counts);

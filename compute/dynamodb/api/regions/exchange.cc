@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "compute/dynamodb/api/regions/membership.h"
 #include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/number.h"
 #include "compute/dynamodb/values/value_json.h"
 #include "process/status_macros.h"
 #include "quorum/base/check.h"
@@ -19,6 +21,7 @@ namespace hexad::dynamodb {
 namespace {
 
 constexpr uint64_t kMaxLeadMs = uint64_t{365} * 24 * 3600 * 1000;
+constexpr uint64_t kMaxHops = 8;  // a table has no more regions, so by then it has come round
 constexpr size_t kMaxChanges = 512;
 constexpr size_t kMaxChangeBytes = size_t{1} << 20;  // of JSON; the last one may exceed it
 
@@ -35,6 +38,7 @@ struct RemoteChange {
   bool is_deleted = false;
   Stamp stamp;
   uint64_t number = 0;
+  uint64_t hops = 0;
 };
 
 // From one snapshot of the source.
@@ -43,8 +47,9 @@ struct ChangeBatch {
   std::vector<RemoteChange> changes = {};
   uint64_t end = 0;
   FeedHead head = {};
-  uint64_t confirmed = 0;  // of the reader's feed
-  uint64_t forgotten = 0;  // of its own, because the reader has confirmed it
+  uint64_t confirmed = 0;                        // of the reader's feed
+  uint64_t forgotten = 0;                        // of its own, because the reader has confirmed it
+  std::map<std::string, uint64_t> seen_us = {};  // by region, as in PeerRegion
 };
 
 uint64_t Unsigned(Json json) { return static_cast<uint64_t>(json.integer()); }
@@ -76,7 +81,7 @@ absl::Status WriteCopy(Store& store, const Table& table, const std::string& from
                    store.tree(table.root).List({.from = from, .read_ahead = 16}, kMaxChanges));
   for (const Tree::Entry& entry : entries) {
     ASSIGN_OR_RETURN(const Item item, DecodeItem(entry.value));
-    WriteItem(out.Object(), "Item", item);
+    WriteItem(out.Object(), "Item", item, FormatScientific);
     if (out.End().size() > kMaxChangeBytes) break;
   }
   return absl::OkStatus();
@@ -89,15 +94,18 @@ absl::StatusOr<uint64_t> WriteFeed(Store& store, const Table& table, const FeedC
   ASSIGN_OR_RETURN(const auto changes,
                    ChangeFeed(store, table).ReadAfter(cursor.after, kMaxChanges));
   for (const auto& [key, version] : changes) {
-    if (version.stamp.region == cursor.reader) continue;
     const bool is_deleted = !version.deleted_key.empty();
+    const bool is_own = version.stamp.region == cursor.reader;
+    if ((is_own && !is_deleted) || version.hops >= kMaxHops) continue;
     ASSIGN_OR_RETURN(const Item item,
                      is_deleted ? DecodeItem(version.deleted_key) : ReadItem(store, table, key));
-    WriteItem(out.Object(), "Item", item);
+    if (is_own && !IsExpiry(table, item)) continue;
+    WriteItem(out.Object(), "Item", item, FormatScientific);
     out.Bool("Deleted", is_deleted)
         .Number("Number", version.number)
         .Number("Time", version.stamp.time_us)
         .Text("Origin", version.stamp.region);
+    if (version.hops > 0) out.Number("Hops", version.hops);
     if (out.End().size() > kMaxChangeBytes) return version.number;
   }
   return changes.empty() ? head.last_number : changes.back().second.number;
@@ -119,7 +127,10 @@ absl::StatusOr<std::string> ReadChanges(const FeedCursor& cursor, Store& store) 
       .Number("Clock", head.clock_us)
       .Number("OwnStamp", head.own_stamp_us);
   const PeerRegion& reader = *table.pairing.FindPeer(cursor.reader);
-  out.Number("Confirmed", reader.applied).Number("Forgotten", reader.confirmed).Array("Changes");
+  out.Number("Confirmed", reader.applied).Number("Forgotten", reader.confirmed).Array("Seen");
+  for (const PeerRegion& peer : table.pairing.peers)
+    out.Object().Text("Origin", peer.region).Number("Time", peer.seen_us).End();
+  out.End().Array("Changes");
   if (cursor.copy_from.has_value()) {
     if (table.is_loading()) return Invalid("Table ", table.name, " is still being filled");
     RETURN_IF_ERROR(WriteCopy(store, table, *cursor.copy_from, out));
@@ -142,6 +153,29 @@ absl::Status ApplyCopy(const ChangeBatch& batch, Store& store, Table& table) {
   return ChangeFeed(store, table).AdvanceClock(batch.head.clock_us);
 }
 
+bool HasAttributesOf(const Item& item, const Item& part) {
+  return std::ranges::all_of(part.elements, [&item](const Value& attribute) {
+    const Value* own = item.Find(attribute.name);
+    return own != nullptr && *own == attribute;
+  });
+}
+
+absl::Status MergeChange(const RemoteChange& change, const std::string& key, Store& store,
+                         const Table& table) {
+  ChangeFeed feed(store, table);
+  ASSIGN_OR_RETURN(const bool is_news, feed.IsNews(key, change.stamp));
+  if (!is_news && !(change.is_deleted && IsExpiry(table, change.item))) return absl::OkStatus();
+  ASSIGN_OR_RETURN(Item before, ReadItem(store, table, key));
+  if (!is_news && !HasAttributesOf(before, change.item)) return absl::OkStatus();
+  RETURN_IF_ERROR(
+      ApplyChange(store, table, {key, std::move(before), change.is_deleted ? Item() : change.item})
+          .status());
+  if (!is_news) return feed.RecordExpiry(key, change.item);
+  const bool has_origin = table.pairing.FindPeer(change.stamp.region) != nullptr;
+  return feed.Record(key, change.is_deleted ? change.item : Item(), change.stamp,
+                     has_origin ? 0 : change.hops + 1);
+}
+
 // Returns the number up to which it has applied them.
 absl::StatusOr<uint64_t> MergeChanges(const ChangeBatch& batch, Store& store, const Table& table) {
   std::vector<std::string> keys;
@@ -149,17 +183,9 @@ absl::StatusOr<uint64_t> MergeChanges(const ChangeBatch& batch, Store& store, co
     ASSIGN_OR_RETURN(keys.emplace_back(), table.LocateItem(change.item));
   }
   RETURN_IF_ERROR(store.tree(table.root).Prefetch(keys));
-  ChangeFeed feed(store, table);
   for (size_t i = 0; i < keys.size(); ++i) {
-    const auto& [item, is_deleted, stamp, number] = batch.changes[i];
-    ASSIGN_OR_RETURN(const bool is_news, feed.IsNews(keys[i], stamp));
-    if (!is_news) continue;
-    ASSIGN_OR_RETURN(Item before, ReadItem(store, table, keys[i]));
-    RETURN_IF_ERROR(
-        ApplyChange(store, table, {keys[i], std::move(before), is_deleted ? Item() : item})
-            .status());
-    RETURN_IF_ERROR(feed.Record(keys[i], item, is_deleted, stamp));
-    if (store.is_step_full()) return number;
+    RETURN_IF_ERROR(MergeChange(batch.changes[i], keys[i], store, table));
+    if (store.is_step_full()) return batch.changes[i].number;
   }
   return batch.end;
 }
@@ -170,6 +196,15 @@ bool Continues(const FeedCursor& cursor, const Table& table, const PeerRegion& p
     return false;
   return table.load.kind == Load::Kind::kSeed ? cursor.copy_from == table.load.cursor
                                               : !cursor.copy_from.has_value();
+}
+
+// The copy has whatever its seed has seen. Such a write may have expired there, and must not be news.
+void FinishCopy(const ChangeBatch& batch, Table& table) {
+  for (PeerRegion& peer : table.pairing.peers) {
+    const auto seen = batch.seen_us.find(peer.region);
+    if (seen != batch.seen_us.end()) peer.seen_us = std::max(peer.seen_us, seen->second);
+  }
+  table.load = {};
 }
 
 absl::StatusOr<std::string> ApplyChanges(const ChangeBatch& batch, Store& store) {
@@ -197,7 +232,7 @@ absl::StatusOr<std::string> ApplyChanges(const ChangeBatch& batch, Store& store)
   if (is_current) {
     peer.confirmed = std::max(peer.confirmed, batch.confirmed);
     peer.seen_us = std::max(peer.seen_us, batch.head.own_stamp_us);
-    table.load = {};
+    if (table.is_loading()) FinishCopy(batch, table);
   }
   RETURN_IF_ERROR(store.SaveTable(table));
   return JsonWriter().Merge(CursorOf(table, peer)).Bool("Current", is_current).Finish();
@@ -218,12 +253,15 @@ absl::StatusOr<Plan> PlanApplyChanges(const Request& request) {
                 Unsigned(request["OwnStamp"])};
   batch.forgotten = Unsigned(request["Forgotten"]);
   batch.confirmed = Unsigned(request["Confirmed"]);
+  for (const Json json : request["Seen"].elements())
+    batch.seen_us[json["Origin"].string()] = Unsigned(json["Time"]);
   for (const Json json : request["Changes"].elements()) {
     ASSIGN_OR_RETURN(Item item, ParseItem(json["Item"]));
     batch.changes.push_back({std::move(item),
                              json["Deleted"].boolean(),
                              {Unsigned(json["Time"]), json["Origin"].string()},
-                             Unsigned(json["Number"])});
+                             Unsigned(json["Number"]),
+                             Unsigned(json["Hops"])});
   }
   const auto is_in_range = [&batch](const RemoteChange& one) {
     return one.number > batch.cursor.after && one.number <= batch.end &&

@@ -72,6 +72,7 @@ TEST(DynamodbFormat, GlobalTablesAndBackups) {
   EXPECT_EQ(hex(table),
             "0c" + first_fields + "01" + "0404016101620163" + "0601640102030401040165050607");
   EXPECT_EQ(hex(Version{{1, "a"}, 2, "b"}), "0302010161020162");
+  EXPECT_EQ(hex(Version{{1, "a"}, 2, "b", 3}), "040201016102016203");
   EXPECT_EQ(hex(FeedHead{1, 2, 3}), "03010203");
   EXPECT_EQ(hex(Backup{"a", "b", true, 2, {}, 3, 4}), "0701610162010209" + first_fields + "0304");
 }
