@@ -19,6 +19,7 @@
 #include "cli/interrupt.h"
 #include "cli/progress.h"
 #include "control/base/explain.h"
+#include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "process/status_macros.h"
@@ -52,14 +53,7 @@ class RegionJoin {
       : session_(session), volume_(std::move(volume)), table_(std::move(table)) {}
 
   absl::Status Run(const std::vector<std::string>& directories) {
-    RETURN_IF_ERROR(Add(session_.dir));
-    for (const std::string& directory : directories) {
-      ASSIGN_OR_RETURN(const launcher::ClusterDir dir, launcher::ClusterDir::Open(directory));
-      launcher::Launcher other(dir, session_.LauncherOptions());
-      RETURN_IF_ERROR(launcher::ServeTables(other, volume_).status());
-      RETURN_IF_ERROR(Add(directory));
-    }
-    RETURN_IF_ERROR(ChooseSeed());
+    RETURN_IF_ERROR(AddNamedRegions(directories));
     RETURN_IF_ERROR(AddOtherRegions());
     std::vector<TableCluster*> joiners;
     for (TableCluster& cluster : clusters_) {
@@ -84,6 +78,31 @@ class RegionJoin {
   }
 
  private:
+  // Creating a volume can restart that cluster's compute, so it waits until the table is found.
+  absl::Status AddNamedRegions(const std::vector<std::string>& directories) {
+    RETURN_IF_ERROR(Add(session_.dir));
+    std::vector<std::string> without_volume;
+    for (const std::string& directory : directories) {
+      ASSIGN_OR_RETURN(const launcher::ClusterDir dir, launcher::ClusterDir::Open(directory));
+      const launcher::Launcher other(dir, session_.LauncherOptions());
+      if (absl::IsNotFound(control::FindVolume(other.cluster(), volume_).status())) {
+        without_volume.push_back(directory);
+      } else {
+        RETURN_IF_ERROR(ServeAndAdd(directory));
+      }
+    }
+    RETURN_IF_ERROR(ChooseSeed());
+    for (const std::string& directory : without_volume) RETURN_IF_ERROR(ServeAndAdd(directory));
+    return absl::OkStatus();
+  }
+
+  absl::Status ServeAndAdd(const std::string& directory) {
+    ASSIGN_OR_RETURN(const launcher::ClusterDir dir, launcher::ClusterDir::Open(directory));
+    launcher::Launcher other(dir, session_.LauncherOptions());
+    RETURN_IF_ERROR(launcher::ServeTables(other, volume_).status());
+    return Add(directory);
+  }
+
   absl::Status Add(const std::string& directory) {
     ASSIGN_OR_RETURN(TableCluster cluster, TableCluster::Open(session_, directory, volume_));
     if (absl::Status own = cluster.jobs.Read(cluster.job).status(); absl::IsFailedPrecondition(own))

@@ -1,33 +1,14 @@
 """hexad dynamodb replicate (docs/guides/global-tables.md). The simulator has the races."""
+import decimal
 import re
 import shutil
-import sys
 
 from clients import sdk, table
-from harness import LONG, REFUSED, main
+from harness import FAILED, LONG, REFUSED, main
 from harness.case import now
-from harness.cluster import Cluster
 from hosted import HOSTS, HostedTest
 from notation import TablesTest, definitions, index, item
-
-REPLICATE = "dynamodb", "replicate", "orders", "--volume", "shop"
-
-
-class RegionSteps:
-    def add_cluster(self, name):
-        cluster = Cluster(sys.argv[1], name=name)
-        self.addCleanup(cluster.close)
-        return cluster, sdk(cluster.json("dynamodb", "shop")["url"])
-
-    def await_items(self, expected, *regions):
-        for db in regions:
-            self.wait_for(f"the items {expected}", lambda: expected == {
-                one["p"]["S"]: one["v"]["S"] for one in db.scan(TableName="orders")["Items"]})
-
-
-def put(db, **items):
-    for p, v in items.items():
-        db.put_item(TableName="orders", Item=item(p=p, v=v))
+from regions import REPLICATE, RegionSteps, client_of, put
 
 
 class Local(RegionSteps, TablesTest):
@@ -35,16 +16,24 @@ class Local(RegionSteps, TablesTest):
     poll_interval_s = 0.2
 
     def test_two_regions(self):
-        east, (other, west) = sdk(self.url), self.add_cluster("west")
+        other = self.add_cluster("west")
         join = *REPLICATE, "--with", other.folder
+        self.assertIn("no active table orders", self.hexad(*join, code=FAILED))
+        self.assertEqual([volume["name"] for volume in other.status()["volumes"]], ["main"])
+        east, west = sdk(self.url), client_of(other)
         self.create("orders", AttributeDefinitions=definitions(p="S", v="S"),
                     GlobalSecondaryIndexes=[index("by_v", "v")])
         put(east, a="old", b="old", c="old")
+        tiny = {"L": [{"N": "1E-130"}] * 125_000}  # 17 MB without exponents
+        self.call("UpdateItem", Key=item(p="b"), AttributeUpdates={"tiny": {"Value": tiny}})
         west.create_table(**table("orders", p="N"))
         self.assertIn("keys are p:N and p:S", self.hexad(*join, code=REFUSED))
         west.delete_table(TableName="orders")
         self.assertEqual(self.json(*join)["regions"], ["east", "west"])
-        self.assertEqual(west.scan(TableName="orders", IndexName="by_v")["Count"], 3)
+        self.assertEqual(west.scan(TableName="orders", IndexName="by_v", Select="COUNT")["Count"], 3)
+        last = west.get_item(TableName="orders", Key=item(p="b"), ProjectionExpression="tiny[124999]")["Item"]
+        self.assertEqual(last, item(tiny=[decimal.Decimal("1E-130")]))
+        put(east, b="old")
         self.assertRegex(self.hexad("status"), "Replication of shop: .*from west")
 
         before = now()
@@ -72,7 +61,7 @@ if LONG:
     class ThreeWithHosts(RegionSteps, HostedTest):
         def test_a_region_is_lost(self):
             prod = self.client(HOSTS[0])
-            (second, west), (third, south) = map(self.add_cluster, ("west", "south"))
+            second, third = map(self.add_cluster, ("west", "south"))
             prod.create_table(**table("orders", p="S"))
             put(prod, a="prod")
             advice = self.attempt(*REPLICATE, "--with", second.folder).stderr
@@ -80,6 +69,7 @@ if LONG:
                 (self.scratch / host / target).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(source, self.scratch / host / target)
             self.hexad(*REPLICATE, "--with", third.folder)
+            west, south = client_of(second), client_of(third)  # replicate has created their volumes
             second.run("kill", "runner")
             put(south, b="south")
             self.await_items({"a": "prod", "b": "south"}, prod)
