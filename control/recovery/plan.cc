@@ -143,6 +143,12 @@ bool LacksDurableLog(const PlannedVolume& volume, const std::vector<PgCopies>& p
          });
 }
 
+// Other regions may have writes that it has lost. Only a new timeline tells its global tables so.
+bool HasReplicationJob(const Plan& plan, const std::string& volume) {
+  const auto job = plan.registers.find("job/replication/" + volume);
+  return job != plan.registers.end() && !job->second.empty();
+}
+
 // Also withdraws the proof of the plan's PGs that may lack records of the volume.
 absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
                                          const AllRemains& remains, const Survey& survey,
@@ -177,7 +183,9 @@ absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
       log = WholeLog{{}, false, {}, absl::StrCat("its log is damaged: ", log.status().message())};
     }
     if (!log.ok()) return log.status();
-    volume.fate = log->must_cut || GrewUnheard(volume, remains) ? Fate::kCut : Fate::kMayLack;
+    const bool cuts = log->must_cut || GrewUnheard(volume, remains) ||
+                      (log->can_cut && HasReplicationJob(plan, volume.name));
+    volume.fate = cuts ? Fate::kCut : Fate::kMayLack;
     volume.commit = log->commit;
     volume.unchecked_below = log->unchecked_below;
     volume.why_gone = log->unusable;

@@ -66,7 +66,7 @@ struct PlannedPg {
 enum class Fate : uint8_t {
   kWhole,    // nothing acknowledged is missing
   kMayLack,  // it opens at `commit`; later commits may have been acknowledged
-  kCut,      // as kMayLack, and the disks hold parts of later commits: a clone takes its name
+  kCut,      // as kMayLack, with parts of later commits or global tables: a clone takes its name
   kGone,     // its name becomes free
 };
 

@@ -190,6 +190,7 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
   const Lsn end = EndOfCommonHistory(pgs, path);
   log.commit = LastCommit(path, records, heard, std::min(whole, end));
   log.must_cut = log.commit.lsn < heard || end != Lsn::Max();
+  log.can_cut = !log.commit.lsn.IsNone() && log.commit.lsn >= *floor;
   if (log.must_cut && log.commit.lsn < *floor) {
     log.unusable =
         absl::StrCat("it is whole only up to LSN ", log.commit.lsn.value(),

@@ -30,6 +30,7 @@ struct WholeLog {
   // older ones. Its copy has heard of this LSN and shows no gap, so it is taken for idle.
   Lsn unchecked_below;
   std::string unusable;  // not empty: why no commit can be served
+  bool can_cut = false;  // `commit` exists, and the disks retain it
 };
 
 // The highest LSN that some copy knows to have been durable.

@@ -139,6 +139,18 @@ TEST_F(RecoveryPlan, AnIdlePgCostsNoCommit) {
   EXPECT_EQ(Main().commit, (quorum::CommitPoint{Lsn(6), CommitTime(1005)}));
 }
 
+TEST_F(RecoveryPlan, AVolumeWithGlobalTablesIsCutIfItMayLackCommits) {
+  Write("BaAaAA");
+  for (int n = 1; n <= 6; ++n) Node(n).registers["job/replication/main"] = {{1, 1}, {1, 1}, "{}"};
+  LoseFrom(4);
+  EXPECT_EQ(Main().fate, Fate::kWhole);
+  LoseFrom(3);
+  EXPECT_EQ(Main().fate, Fate::kCut);
+  EXPECT_EQ(Main().commit.lsn, Lsn(6));
+  Node(1).registers["job/replication/main"] = {{2, 1}, {2, 1}, ""};
+  EXPECT_EQ(Main().fate, Fate::kMayLack) << "the job was stopped";
+}
+
 TEST_F(RecoveryPlan, APgThatLacksRecordsCutsTheVolumeAtTheLastWholeCommit) {
   Write("aBAaBAA");
   LoseFrom(3);
