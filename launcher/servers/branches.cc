@@ -10,6 +10,7 @@
 #include "control/servers/init_scripts.h"
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/hosts/commands.h"
@@ -74,7 +75,8 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
 absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan) {
   if (plan.server) RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
   if (!plan.existing) return absl::OkStatus();
-  const bool is_in_compute = std::ranges::count(launcher.record().clones, name) > 0;
+  const bool is_in_compute =
+      std::ranges::count(launcher.record().clones, name) > 0 || HoldsTables(launcher, name);
   if (is_in_compute) RETURN_IF_ERROR(ForgetClone(launcher, name));
   RETURN_IF_ERROR(CheckNoUserMount(launcher.cluster(), name));
   ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());

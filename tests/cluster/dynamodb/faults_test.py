@@ -153,6 +153,9 @@ class Faults(ClusterTest):
         self.assertEqual(early.catch_up(), [1, 3])
         self.assertRaisesRegex(late.streams.exceptions.TrimmedDataAccessException, "went back", late.catch_up)
         self.assertEqual(self.ids(self.url.replace("shop", "copy")), [1, 2])
+        record = json.loads((self.directory / "cluster.json").read_text())
+        record["compute"]["clones"].remove("copy")  # as in another administrator's directory
+        (self.directory / "cluster.json").write_text(json.dumps(record))
         self.hexad("clone", "shop", "copy", "--reset")
         self.assertEqual(self.ids(self.url.replace("shop", "copy")), [1, 3])
         self.hexad("volume", "drop", "copy", "--force")
