@@ -12,6 +12,7 @@
 #include "cli/interrupt.h"
 #include "control/base/explain.h"
 #include "control/base/paste.h"
+#include "control/volume_role.h"
 #include "launcher/dynamodb/addresses.h"
 #include "process/status_macros.h"
 
@@ -91,10 +92,30 @@ absl::StatusOr<std::deque<TableCluster>> ReachRegions(const Session& session, Ta
   return reached;
 }
 
+// Only a primary's tables can be read, so this stops the job and tells nobody.
+absl::Status StopWithoutTables(const Session& session, const std::string& volume) {
+  ASSIGN_OR_RETURN(const auto jobs,
+                   launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
+  const control::JobId job{control::JobKind::kReplication, volume};
+  const auto spec = jobs.Read(job);
+  const std::string label =
+      spec.ok() ? spec->replication()->regions.front().label : jobs.AsPeer().label;
+  RETURN_IF_ERROR(jobs.Stop(job));
+  if (session.json) session.Print({{"volume", volume}, {"region", label}, {"tables", 0}});
+  session.Say(
+      absl::StrCat("the replication of ", volume,
+                   " has stopped; in another region, run: hexad dynamodb replicate --remove ",
+                   control::Quoted(label), " --volume ", volume));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RemoveRegion(const Session& session, const std::string& volume,
                           const std::string& table, std::string label) {
+  ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
+  if (label.empty() && !control::CheckPrimary(launcher.cluster(), volume).ok())
+    return StopWithoutTables(session, volume);
   ASSIGN_OR_RETURN(TableCluster own, TableCluster::Open(session, session.dir, volume));
   const bool is_planned = label.empty();
   if (is_planned) label = own.self.label;

@@ -9,6 +9,7 @@
 #include "cli/past.h"
 #include "cli/status_view.h"
 #include "control/base/explain.h"
+#include "control/volume_role.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
@@ -41,6 +42,10 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
   if (absl::Status ready = launcher::AwaitHostComputes(launcher); !ready.ok()) return ready;
   for (const std::string& volume : std::vector(launcher.record().deployment.dynamodb.volumes)) {
     const auto url = launcher::ServeTables(launcher, volume);
+    if (control::IsRoleRefusal(url.status())) {
+      launcher.options().say("DynamoDB does not serve " + volume + ", which is not the primary");
+      continue;
+    }
     if (!url.ok()) {
       launcher.Add(url.status());
       continue;

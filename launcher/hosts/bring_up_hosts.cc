@@ -10,6 +10,7 @@
 #include "control/admin_client.h"
 #include "control/base/wait.h"
 #include "control/upgrade.h"
+#include "control/volume_role.h"
 #include "launcher/hosts/form_hosts.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/hosts/unreachable.h"
@@ -98,7 +99,10 @@ absl::StatusOr<bool> OpenVolumes(Launcher& launcher, std::vector<std::string>& w
                      [&](const v1::VolumeState& state) { return state.name() == name; });
     if (open == compute->volumes().end()) {
       const absl::Status opened = launcher.client().OpenVolume(name, kHostCallTimeout);
-      if (absl::IsNotFound(opened) && name != launcher.record().volume) std::erase(wanted, name);
+      const bool is_dropped = absl::IsNotFound(opened) && name != launcher.record().volume;
+      const bool is_not_primary = absl::IsFailedPrecondition(opened) &&
+                                  !control::CheckPrimary(launcher.cluster(), name).ok();
+      if (is_dropped || is_not_primary) std::erase(wanted, name);
       why = absl::StrCat("volume ", name, " is not open: ", opened.message());
     } else if (open->mode() != "read-write") {
       why = absl::StrCat("volume ", name, " is ", open->mode(), ": ", open->mode_reason());

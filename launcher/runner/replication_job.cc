@@ -134,7 +134,9 @@ class ReplicationJob final : public RunningJob {
       absl::Status failure = unfollowed;
       for (auto& [table, pump] : pumps) {
         const auto is_current = pump.Step(from, to);
-        const bool has_left = dynamodb::ErrorType(is_current.status()) == dynamodb::kNotPairedError;
+        const std::string error = dynamodb::ErrorType(is_current.status());
+        const bool has_left = error == dynamodb::kNotPairedError ||
+                              error == dynamodb::kNotFoundError;  // its volume was dropped
         failure.Update(has_left ? absl::NotFoundError(absl::StrCat(is_current.status().message(),
                                                                    "; pair it again, or run ",
                                                                    RemoveCommand(table, label)))
