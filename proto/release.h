@@ -2,9 +2,9 @@
 //
 // A level stands for one wire protocol and one set of stored formats. A cluster runs at one level,
 // and every process writes at that level, whatever else it knows. A release speaks its own level and
-// the previous one.
+// at least the previous one.
 //
-//   1  protocol 5, node directory format 3
+// That guide lists what each level adds, and docs/reference/formats.md what it stores.
 #pragma once
 
 #include <cstdint>
