@@ -128,7 +128,8 @@ class RangeReader {
     ASSIGN_OR_RETURN(Item entry, DecodeItem(stored));
     ASSIGN_OR_RETURN(Item fetched, fetches_ ? Fetch(entry) : Item());
     bytes_ += ItemSize(entry);
-    const bool more = std::cmp_less(++scanned_, read_.limit) &&
+    ++scanned_;
+    const bool more = std::cmp_less(scanned_, read_.limit) &&
                       bytes_ + fetched_bytes_ < kMaxResultBytes &&
                       scanned_ * literal_bytes_ < kMaxFilteredBytes &&
                       store_.pager().loaded_bytes() < kMaxLoadedBytes && !out_.IsFull();
