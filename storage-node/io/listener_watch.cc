@@ -20,12 +20,14 @@ bool Ready(int fd, short events, std::chrono::milliseconds patience) {
 
 // Nothing if this process cannot ask, or nothing listens at this one of the name's addresses.
 std::optional<bool> Reacts(const process::SocketAddress& address,
-                           std::chrono::milliseconds patience) {
-  const process::UniqueFd fd = process::ConnectTcp(address);
+                           std::chrono::milliseconds patience, process::UniqueFd& unanswered) {
+  process::UniqueFd fd = process::ConnectTcp(address);
   if (!fd.is_open()) return std::nullopt;
   if (!Ready(fd.get(), POLLOUT, patience)) return false;  // the backlog is full
   if (shutdown(fd.get(), SHUT_WR) != 0) return std::nullopt;
-  return Ready(fd.get(), POLLIN, patience);
+  if (Ready(fd.get(), POLLIN, patience)) return true;
+  unanswered = std::move(fd);
+  return false;
 }
 
 }  // namespace
@@ -65,11 +67,17 @@ void ListenerWatch::Run() {
 }
 
 // True also if this process cannot even ask: that proves nothing about the listener.
-bool ListenerWatch::Answers() const {
+bool ListenerWatch::Answers() {
+  if (unanswered_.is_open()) {
+    if (!Ready(unanswered_.get(), POLLIN, options_.patience)) return false;
+    unanswered_.Reset();
+    return true;
+  }
   const auto addresses = process::ResolveTcp(options_.host, std::to_string(options_.port));
   if (!addresses.ok()) return true;
   for (const process::SocketAddress& address : *addresses) {
-    if (const std::optional<bool> reacts = Reacts(address, options_.patience)) return *reacts;
+    if (const std::optional<bool> reacts = Reacts(address, options_.patience, unanswered_))
+      return *reacts;
   }
   return true;
 }

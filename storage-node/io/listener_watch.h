@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "process/cond_var.h"
+#include "process/unique_fd.h"
 
 namespace hexad::storage_node {
 
@@ -39,11 +40,13 @@ class ListenerWatch {
 
  private:
   void Run();
-  bool Answers() const;
+  bool Answers();
 
   const ListenerWatchOptions options_;
   const std::function<bool()> alive_;
   const std::function<void()> deaf_;
+  // A busy server accepts late, so a probe stays open until it does. Only thread_ uses it.
+  process::UniqueFd unanswered_;
   absl::Mutex mutex_;
   process::CondVar stopped_;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;

@@ -15,6 +15,7 @@
 #include <functional>
 #include <mutex>
 
+#include "process/unique_fd.h"
 #include "proto/receiver.h"
 #include "proto/run_codec.h"
 #include "spdlog/sinks/stdout_sinks.h"
@@ -518,7 +519,7 @@ TEST_F(NodeHostTest, StoppingAnswersOpenCallsAndEndsStreams) {
 // ---- the listener ------------------------------------------------------------------------------
 
 // Was `deaf` called, by the time of twice as many looks as it takes?
-bool IsFoundDeaf(int port, bool alive,
+bool IsFoundDeaf(int port, const std::function<bool()>& alive,
                  std::chrono::milliseconds timeout = std::chrono::milliseconds(100)) {
   std::mutex mutex;
   std::condition_variable changed;
@@ -534,7 +535,7 @@ bool IsFoundDeaf(int port, bool alive,
         const std::lock_guard lock(mutex);
         ++asked;
         changed.notify_all();
-        return alive;
+        return alive();
       },
       [&] {
         const std::lock_guard lock(mutex);
@@ -553,7 +554,7 @@ bool IsFoundDeaf(int port, bool alive,
 
 TEST_F(NodeHostTest, AListenerThatAcceptsNobodyIsNoticed) {
   // The kernel completes connections to it, but nobody accepts them.
-  const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  const int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -561,11 +562,19 @@ TEST_F(NodeHostTest, AListenerThatAcceptsNobodyIsNoticed) {
   ASSERT_EQ(bind(listener, reinterpret_cast<sockaddr*>(&address), length), 0);
   ASSERT_EQ(listen(listener, 16), 0);
   ASSERT_EQ(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &length), 0);
-  EXPECT_TRUE(IsFoundDeaf(ntohs(address.sin_port), /*alive=*/true));
-  EXPECT_FALSE(IsFoundDeaf(ntohs(address.sin_port), /*alive=*/false)) << "a hung disk is no reason";
+  const int port = ntohs(address.sin_port);
+  // `alive` is asked between two probes, so this accepts each one too late.
+  const auto accept_late = [listener] {
+    while (process::UniqueFd(accept(listener, nullptr, nullptr)).is_open()) {
+    }
+    return true;
+  };
+  EXPECT_FALSE(IsFoundDeaf(port, accept_late)) << "a busy server is no reason";
+  EXPECT_TRUE(IsFoundDeaf(port, [] { return true; }));
+  EXPECT_FALSE(IsFoundDeaf(port, [] { return false; })) << "a hung disk is no reason";
   close(listener);
   const MemoryNode memory = StartInMemory(options_);
-  EXPECT_FALSE(IsFoundDeaf(memory.node->port(), /*alive=*/true, std::chrono::seconds(20)));
+  EXPECT_FALSE(IsFoundDeaf(memory.node->port(), [] { return true; }, std::chrono::seconds(20)));
 }
 
 }  // namespace
