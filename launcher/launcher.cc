@@ -28,7 +28,8 @@ constexpr control::Millis kServeTimeout{20'000};  // for all that are started to
 constexpr control::Millis kAtLeast{5'000};        // and for each of them
 constexpr control::Millis kAskTimeout{200};
 constexpr int kStopTimeoutMs = 10'000;
-constexpr int kKillTimeoutMs = 5'000;
+// A killed node exits once its lowest-priority thread has run, which is late on a busy machine.
+constexpr int kKillTimeoutMs = 30'000;
 
 std::string Pid(const ProcessIdentity& identity) { return absl::StrCat("pid ", identity.pid); }
 
