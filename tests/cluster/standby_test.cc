@@ -227,6 +227,7 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
   request.nodes = 12;
   request.standbys = 1;
   cluster_.emplace(request);
+  ASSERT_FALSE(HasFailure());
   // Each lies on six of the twelve nodes, by chance. Most keep four when `main` loses four.
   std::vector<std::string> others;
   for (int i = 0; i < 12; ++i) {
