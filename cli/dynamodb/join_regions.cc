@@ -72,8 +72,9 @@ class RegionJoin {
     }
     if (session_.json)
       session_.Print({{"volume", volume_}, {"table", table_}, {"regions", labels}});
-    session_.Say(
-        absl::StrCat("table ", table_, " is replicated between ", absl::StrJoin(labels, " and ")));
+    session_.Say(absl::StrCat("table ", table_, " is replicated between ",
+                              absl::StrJoin(labels.begin(), labels.end() - 1, ", "), " and ",
+                              labels.back()));
     return absl::OkStatus();
   }
 
@@ -125,6 +126,13 @@ class RegionJoin {
     if (response.ok()) return (*response)["Table"];
     if (dynamodb::ErrorType(response.status()) == dynamodb::kNotFoundError) return nlohmann::json();
     return response.status();
+  }
+
+  // Null if TTL is off.
+  absl::StatusOr<nlohmann::json> TtlAttributeIn(TableCluster& cluster) const {
+    ASSIGN_OR_RETURN(nlohmann::json response,
+                     CallTables(cluster.api, "DescribeTimeToLive", {{"TableName", table_}}));
+    return response["TimeToLiveDescription"]["AttributeName"];
   }
 
   // The first that is paired, or else has items, or else has the table.
@@ -200,8 +208,10 @@ class RegionJoin {
           {what, absl::StrCat("their keys are ", KeyTextOf(own), " and ", KeyTextOf(definition_)),
            kReplaceOne});
     if (own["ItemCount"] == 0 && own["TableStatus"] == "ACTIVE") {
+      ASSIGN_OR_RETURN(const nlohmann::json ttl, TtlAttributeIn(joiner));
       std::cerr << "warning: table " << table_ << " exists in " << joiner.self.label
-                << ", and keeps its own indexes, stream and TTL\n";
+                << ", and keeps its own indexes"
+                << (ttl.is_null() ? " and stream\n" : ", stream and TTL\n");
       return absl::OkStatus();
     }
     return control::Refused({what, "neither is new, and one of them joins empty", kReplaceOne});
@@ -209,13 +219,14 @@ class RegionJoin {
 
   absl::Status CreateLikeSeed(TableCluster& joiner) const {
     ASSIGN_OR_RETURN(const nlohmann::json existing, Describe(joiner));
-    if (!existing.is_null()) return absl::OkStatus();
-    ASSIGN_OR_RETURN(nlohmann::json expiry,
-                     CallTables(seed_->api, "DescribeTimeToLive", {{"TableName", table_}}));
-    RETURN_IF_ERROR(
-        CallTables(joiner.api, "CreateTable", CreateRequestOf(definition_, table_)).status());
-    const nlohmann::json& attribute = expiry["TimeToLiveDescription"]["AttributeName"];
-    if (attribute.is_null()) return absl::OkStatus();
+    if (existing.is_null()) {
+      RETURN_IF_ERROR(
+          CallTables(joiner.api, "CreateTable", CreateRequestOf(definition_, table_)).status());
+    }
+    // An existing table may be from an attempt that was interrupted here.
+    ASSIGN_OR_RETURN(const nlohmann::json own, TtlAttributeIn(joiner));
+    ASSIGN_OR_RETURN(const nlohmann::json attribute, TtlAttributeIn(*seed_));
+    if (attribute.is_null() || !own.is_null()) return absl::OkStatus();
     return CallTables(
                joiner.api, "UpdateTimeToLive",
                {{"TableName", table_},

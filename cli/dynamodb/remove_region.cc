@@ -100,12 +100,15 @@ absl::Status StopWithoutTables(const Session& session, const std::string& volume
   const auto spec = jobs.Read(job);
   const std::string label =
       spec.ok() ? spec->replication()->regions.front().label : jobs.AsPeer().label;
-  RETURN_IF_ERROR(jobs.Stop(job));
+  // An interrupted attempt has removed the job, but not printed the next step.
+  const absl::Status stopped = jobs.Stop(job);
+  if (!absl::IsNotFound(stopped)) RETURN_IF_ERROR(stopped);
   if (session.json) session.Print({{"volume", volume}, {"region", label}, {"tables", 0}});
-  session.Say(
-      absl::StrCat("the replication of ", volume,
-                   " has stopped; in another region, run: hexad dynamodb replicate --remove ",
-                   control::Quoted(label), " --volume ", volume));
+  session.Say(absl::StrCat(
+      "the replication of ", volume,
+      stopped.ok() ? " has stopped;" : " does not run here; if this was a region, then",
+      " in another region, run: hexad dynamodb replicate --remove ", control::Quoted(label),
+      " --volume ", volume));
   return absl::OkStatus();
 }
 

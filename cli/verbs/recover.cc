@@ -95,6 +95,10 @@ void PrintRecoveryPlan(const Session& session, const control::Plan& plan, bool o
   PrintRemainsOfPgs(session, plan);
   for (const control::PlannedVolume& volume : plan.volumes) {
     std::cout << "Volume " << volume.name << ": " << VerdictOn(volume) << "\n";
+    if (volume.fate == control::Fate::kCut && plan.HasGlobalTables(volume.name)) {
+      std::cout << "  Its global tables will no longer be replicated; see"
+                   " docs/guides/global-tables.md.\n";
+    }
     if (volume.name_given_back) std::cout << "  Its name is restored from its manifest.\n";
   }
   if (!plan.registers_proven) {

@@ -143,12 +143,6 @@ bool LacksDurableLog(const PlannedVolume& volume, const std::vector<PgCopies>& p
          });
 }
 
-// Other regions may have writes that it has lost. Only a new timeline tells its global tables so.
-bool HasReplicationJob(const Plan& plan, const std::string& volume) {
-  const auto job = plan.registers.find("job/replication/" + volume);
-  return job != plan.registers.end() && !job->second.empty();
-}
-
 // Also withdraws the proof of the plan's PGs that may lack records of the volume.
 absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
                                          const AllRemains& remains, const Survey& survey,
@@ -183,8 +177,9 @@ absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
       log = WholeLog{{}, false, {}, absl::StrCat("its log is damaged: ", log.status().message())};
     }
     if (!log.ok()) return log.status();
+    // Other regions may have writes that it has lost. Only a new timeline tells its tables so.
     const bool cuts = log->must_cut || GrewUnheard(volume, remains) ||
-                      (log->can_cut && HasReplicationJob(plan, volume.name));
+                      (log->can_cut && plan.HasGlobalTables(volume.name));
     volume.fate = cuts ? Fate::kCut : Fate::kMayLack;
     volume.commit = log->commit;
     volume.unchecked_below = log->unchecked_below;
@@ -293,6 +288,11 @@ bool Plan::IsUnsafe() const {
   return !registers_proven || std::ranges::any_of(nodes, &PlannedNode::IsSalvaged) ||
          std::ranges::any_of(
              volumes, [](const PlannedVolume& volume) { return volume.fate != Fate::kWhole; });
+}
+
+bool Plan::HasGlobalTables(const std::string& volume) const {
+  const auto job = registers.find("job/replication/" + volume);
+  return job != registers.end() && !job->second.empty();
 }
 
 ClusterId StagingId(ClusterId to, const NodeId& node) {

@@ -97,6 +97,7 @@ struct Plan {
 
   // Something that was acknowledged may be missing.
   bool IsUnsafe() const;
+  bool HasGlobalTables(const std::string& volume) const;
   // Is a disk with this cluster id fresh, or somewhere between `from` and `to`?
   bool Covers(const NodeId& node, ClusterId cluster) const;
   const PlannedNode* FindNode(const NodeId& node) const;  // nullptr: it was added later

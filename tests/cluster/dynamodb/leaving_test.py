@@ -44,6 +44,14 @@ class Local(RegionSteps, TablesTest):
         self.call("UpdateTimeToLive", TimeToLiveSpecification={"Enabled": True, "AttributeName": "due"})
         self.wait_for("the expiry in west", lambda: self.west.scan(TableName="events")["Count"] == 0)
 
+    def test_an_empty_table_gets_the_ttl_when_it_joins(self):
+        south = self.add_cluster("south")
+        south.run("dynamodb", "shop")
+        client_of(south).create_table(**table("orders", p="S"))
+        self.assertIn("between east, south and west", self.hexad(*REPLICATE, "--with", south.folder))
+        ttl = client_of(south).describe_time_to_live(TableName="orders")["TimeToLiveDescription"]
+        self.assertEqual(ttl, {"TimeToLiveStatus": "ENABLED", "AttributeName": "due"})
+
     def test_an_unsafe_recovery_ends_the_replication(self):
         put(self.east, a="kept")
         self.await_items({"a": "kept"}, self.west)
@@ -52,7 +60,9 @@ class Local(RegionSteps, TablesTest):
             shutil.rmtree(self.data(node))
         for node in "n1", "n2":
             self.hexad("restart", node, "--force")
-        self.assertIn("It restarts from that commit", self.hexad("recover", "--yes", "--unsafe"))
+        plan = self.hexad("recover", "--yes", "--unsafe")
+        self.assertIn("It restarts from that commit", plan)
+        self.assertEqual(plan.count("global tables will no longer be replicated"), 1)
         self.hexad("up")
         self.await_items({"a": "kept"}, client_of(self.cluster))
         self.wait_for("west to notice", lambda: "table orders has left" in self.other.run("status"))
@@ -75,7 +85,8 @@ class Hosts(RegionSteps, HostedTest):
         mirror.run("mirror", "switch", "shop")
         self.await_items({"a": "prod"}, client_of(mirror))
         self.assertIn("does not serve shop", self.hexad("up"))
-        self.assertIn("--remove prod", self.hexad(*REPLICATE, "--stop"))
+        for outcome in "has stopped", "does not run here":
+            self.assertRegex(self.hexad(*REPLICATE, "--stop"), f"{outcome}.*--remove prod")
         self.assertNotIn("replication", [job["kind"] for job in self.status()["jobs"]])
 
 
