@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """chart_test.py HEXAD: renders the Helm chart without a Kubernetes cluster."""
 import base64
+import contextlib
 import json
+import os
 import pathlib
 import sys
 import tempfile
@@ -12,6 +14,7 @@ import yaml
 
 import conda_tools
 from harness import attempt
+from harness.cluster import Cluster
 
 CHART = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/chart"
 ZONES = [{"name": zone, "storageClass": f"zone-{zone}"} for zone in ("b", "123", "no")]  # YAML's number and boolean
@@ -70,6 +73,22 @@ class Chart(unittest.TestCase):
                 self.assertEqual(result.returncode, 0, result.stderr)
         self.assert_refused("volume shop is listed twice", dynamodb={"volumes": ["shop"]})
         self.assert_refused("dynamodb", dynamodb={"volumes": ["a;b"]})
+
+    def test_only_a_mirror_excuses_a_dynamodb_volume_that_is_not_served(self):
+        pod = self.render(generateSecrets=False)["Deployment", "db-admin"]["spec"]["template"]["spec"]
+        [function] = (line for line in pod["containers"][0]["command"][2].splitlines() if line.startswith("serves()"))
+        east, west = (self.enterContext(contextlib.closing(Cluster(HEXAD, name=name))) for name in ("east", "west"))
+
+        def serves(cluster, volume):
+            path = f"{pathlib.Path(HEXAD).resolve().parent}:{os.environ['PATH']}"
+            return attempt("sh", "-ec", f"{function}\nserves {volume}",
+                           env=os.environ | {"HEXAD_DIR": str(cluster.folder), "PATH": path})
+        self.assertEqual(serves(east, "shop").returncode, 0)
+        west.run("mirror", "start", "shop", "--from", east.folder)
+        self.assertEqual(serves(west, "shop").returncode, 0)
+        refused = serves(east, "main")
+        self.assertIn("cannot hold DynamoDB tables", refused.stderr)
+        self.assertNotEqual(refused.returncode, 0)
 
     def test_free_text_stays_text(self):
         annotations = {f"note{number}": text for number, text in enumerate(HOSTILE)}
