@@ -74,7 +74,7 @@ class Chart(unittest.TestCase):
         self.assert_refused("volume shop is listed twice", dynamodb={"volumes": ["shop"]})
         self.assert_refused("dynamodb", dynamodb={"volumes": ["a;b"]})
 
-    def test_only_a_mirror_excuses_a_dynamodb_volume_that_is_not_served(self):
+    def test_only_its_role_excuses_a_dynamodb_volume_that_is_not_served(self):
         pod = self.render(generateSecrets=False)["Deployment", "db-admin"]["spec"]["template"]["spec"]
         [function] = (line for line in pod["containers"][0]["command"][2].splitlines() if line.startswith("serves()"))
         east, west = (self.enterContext(contextlib.closing(Cluster(HEXAD, name=name))) for name in ("east", "west"))
@@ -86,6 +86,8 @@ class Chart(unittest.TestCase):
         self.assertEqual(serves(east, "shop").returncode, 0)
         west.run("mirror", "start", "shop", "--from", east.folder)
         self.assertEqual(serves(west, "shop").returncode, 0)
+        west.run("mirror", "promote", "shop", "--force")
+        self.assertEqual(serves(east, "shop").returncode, 0)
         refused = serves(east, "main")
         self.assertIn("cannot hold DynamoDB tables", refused.stderr)
         self.assertNotEqual(refused.returncode, 0)

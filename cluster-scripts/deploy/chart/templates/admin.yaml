@@ -43,8 +43,8 @@ spec:
               ln -sf /client/ca.crt /client/password .hexad
               ln -sf /dynamodb/keys .hexad/dynamodb.keys
               sed 's/[\\:]/\\&/g; s/^/*:*:*:postgres:/' /client/password >.hexad/pgpass
-              # A mirror or a former primary takes no writes, and waiting does not change that.
-              serves() { hexad dynamodb "$1" >/dev/null || hexad volume show "$1" --json | grep -Eq '"role": ?"(mirror|demoted)"'; }
+              # Only a primary can be served, and waiting does not change a volume's role.
+              serves() { hexad dynamodb "$1" >/dev/null || hexad volume show "$1" --json | grep -Eq '"role": ?"(mirror|demoted|restoring)"'; }
               { until hexad up{{ range (.Values.dynamodb).volumes }} && serves {{ . }}{{ end }}; do sleep 2; done; touch ready; sleep infinity; } & wait
             - admin
             - --hosts={{ join "," $hosts }}
