@@ -97,13 +97,15 @@ class RegionsWorld {
   }
 
   // Two of the large values fill a batch.
+  std::string DrawValue(bool is_due) {
+    const std::string filler(has_large_items_ && prng_.OneIn(2) ? 90'000 : 0, '\1');
+    return Concat(is_due ? kDueMark : "", prng_.Next(), filler);
+  }
+
   void Write(SimRegion& region, size_t key) {
     if (region.table().is_loading()) return;
     const bool is_due = prng_.OneIn(2);
-    const std::string value =
-        prng_.OneIn(3) ? ""
-                       : Concat(is_due ? kDueMark : "", prng_.Next(),
-                                std::string(has_large_items_ && prng_.OneIn(2) ? 90'000 : 0, '\1'));
+    const std::string value = prng_.OneIn(3) ? "" : DrawValue(is_due);
     JsonWriter out;
     out.Text("TableName", "abc")
         .Object(value.empty() ? "Key" : "Item")

@@ -39,8 +39,8 @@ class TreeWorld {
     const std::string key = puts && prng_.OneIn(append_odds_)
                                 ? std::string(padding_, '\xff') + OrderedInteger(next_key_++)
                                 : DrawKey();
-    const std::string value(prng_.Below(prng_.OneIn(20) ? 30'000 : value_bytes_),
-                            static_cast<char>(prng_.Next()));
+    const auto filler = static_cast<char>(prng_.Next());
+    const std::string value(prng_.Below(prng_.OneIn(20) ? 30'000 : value_bytes_), filler);
     ASSIGN_OR_RETURN(const auto old, tree.Get(key));
     ASSIGN_OR_RETURN(const bool existed, puts ? tree.Put(key, value) : tree.Erase(key));
     run_.Expect(model_.contains(key) ? existed && old == model_[key] : !existed && !old,
