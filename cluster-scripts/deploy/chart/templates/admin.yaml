@@ -43,7 +43,7 @@ spec:
               ln -sf /client/ca.crt /client/password .hexad
               ln -sf /dynamodb/keys .hexad/dynamodb.keys
               sed 's/[\\:]/\\&/g; s/^/*:*:*:postgres:/' /client/password >.hexad/pgpass
-              # Only a primary can be served, and waiting does not change a volume's role.
+              # Only a primary can be served, and another role may last indefinitely.
               serves() { hexad dynamodb "$1" >/dev/null || hexad volume show "$1" --json | grep -Eq '"role": ?"(mirror|demoted|restoring)"'; }
               { until hexad up{{ range (.Values.dynamodb).volumes }} && serves {{ . }}{{ end }}; do sleep 2; done; touch ready; sleep infinity; } & wait
             - admin
