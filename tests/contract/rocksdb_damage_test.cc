@@ -7,6 +7,7 @@
 
 #include "quorum/base/prng.h"
 #include "rocksdb/db.h"
+#include "storage-node/store/rocksdb_tuning.h"
 #include "storage-node/store/store_format.h"
 #include "tests/contract/store_pattern.h"
 #include "tests/contract/tested_store.h"
@@ -316,8 +317,8 @@ TEST_F(RocksDbDamage, ADamagedTableGivesNoPagesAndNoMeta) {
 class RocksDbValues : public RocksDbDamage {
  protected:
   void PutRaw(const char* family, const std::string& key, const std::string& value) {
-    std::vector<rocksdb::ColumnFamilyDescriptor> families;
-    for (const char* name : {"default", "log", "pages", "meta"}) families.push_back({name, {}});
+    // By default, RocksDB 9 writes tables in a format that the store refuses.
+    const auto families = MakeTuning(SmallStore().memory_bytes).families;
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     rocksdb::DB* db = nullptr;
     ASSERT_TRUE(rocksdb::DB::Open({}, path(), families, &handles, &db).ok());
