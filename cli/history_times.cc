@@ -1,6 +1,7 @@
 #include "cli/history_times.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -40,13 +41,10 @@ void AddTimes(control::VolumeView& view, EpochNode& root) {
     node.forked_at_us = TimeAt(view, node.forked_at);
   }
   // One writer at a time: the next epoch of a volume ends the one before, whatever it forks from.
-  int64_t next_began = 0;
-  uint64_t of_timeline = 0;
+  std::map<uint64_t, int64_t> next_began;  // by timeline
   for (EpochNode* node : newest) {
-    if (node->timeline != of_timeline) next_began = 0;
-    of_timeline = node->timeline;
-    node->ended_us = next_began;
-    if (node->began_us != 0) next_began = node->began_us;
+    node->ended_us = next_began[node->timeline];
+    if (node->began_us != 0) next_began[node->timeline] = node->began_us;
   }
 }
 

@@ -12,11 +12,13 @@ bool IsUndone(const quorum::PgPath& history, Lsn lsn, uint64_t claimant, Lsn ret
   }
   if (lsn >= retained_from) return false;
   // The backtrack's own epoch is empty if another writer opened the volume after it.
-  for (const quorum::PathStep& step : history.path.steps()) {
-    if (step.first_lsn <= lsn) continue;
-    if (step.backtracked || !step.is_empty()) return step.backtracked;
+  // Start at the newest step: a clone reuses the LSNs that its ancestors skipped.
+  bool is_undone = false;
+  for (size_t i = history.path.size(); i > 0 && history.path.At(i - 1).first_lsn > lsn; --i) {
+    const quorum::PathStep& step = history.path.At(i - 1);
+    if (step.backtracked || !step.is_empty()) is_undone = step.backtracked;
   }
-  return false;
+  return is_undone;
 }
 
 }  // namespace hexad::cli

@@ -168,6 +168,29 @@ TEST_F(Commands, VerifyTellsWhatABacktrackUndidFromWhatIsThere) {
             found.at("acked"));
 }
 
+// The parent's empty epoch starts at an LSN between those of the clone's two epochs.
+TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
+  const auto write_and_go_back = [](const std::string& volume) {
+    const std::string create = absl::StrCat("create table ", volume, "(a int)");
+    ASSERT_EQ(Run({"sql", volume, "-c", create}).exit_code, 0);
+    const std::string lsn = Run({"history", volume, "--json"}).Json().at("vdl").dump();
+    ASSERT_EQ(Run({"sql", volume, "-c", "drop table " + volume}).exit_code, 0);
+    ASSERT_EQ(Run({"backtrack", volume, "--to", lsn}).exit_code, 0);
+  };
+  ASSERT_EQ(Run({"volume", "create", "parent"}).exit_code, 0);
+  ASSERT_NO_FATAL_FAILURE(write_and_go_back("parent"));
+  ASSERT_EQ(Run({"clone", "parent", "child"}).exit_code, 0);
+  ASSERT_NO_FATAL_FAILURE(write_and_go_back("child"));
+  nlohmann::json before;
+  nlohmann::json last = Run({"history", "child", "--json"}).Json().at("tree");
+  while (!last.at("children").empty()) {
+    before = last;
+    last = before.at("children").back();
+  }
+  EXPECT_TRUE(before.at("ended_time").is_string()) << before;
+  EXPECT_EQ(before.at("ended_time"), last.at("began_time"));
+}
+
 TEST_F(Commands, AnAckLogWithoutAnMtrProvesNothing) {
   const std::string empty = cluster_->folder().Write("empty.log", "");
   const Outcome verify = Run({"verify", "main", "--ack-log", empty});

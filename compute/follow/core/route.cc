@@ -64,9 +64,10 @@ LogPosition NewestPosition(const backtrack::OpenedReadOnly& snapshot, Lsn read_t
 std::optional<LogPosition> ContinuationOn(const History& history, const LogPosition& position) {
   const Lsn fork = history.path().NewestAtOrBelow(position.read_to);
   if (fork == position.lsn) return position;
-  // Each backtrack gets a `read_to` of its own, just below the first LSN of its epoch.
+  // Each backtrack gets a `read_to` of its own, just below the first LSN of its epoch. A clone's
+  // ancestor may have an empty epoch whose first LSN lies above the clone's.
   for (const quorum::PathStep& step : history.path().steps()) {
-    if (step.first_lsn <= position.read_to) continue;
+    if (step.timeline != position.timeline || step.first_lsn <= position.read_to) continue;
     return LogPosition{position.timeline, fork, {}, step.first_lsn.Prev()};
   }
   return std::nullopt;

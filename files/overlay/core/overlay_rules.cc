@@ -89,7 +89,8 @@ bool NeedsWalSegment(std::string_view path, uint64_t size, WalLsn first_redo, Wa
 bool WasBacktracked(const FirstBase& first, const quorum::PgPath& history) {
   const auto has_later_backtrack = [&first](const quorum::Path& path) {
     return std::ranges::any_of(path.steps(), [&first](const quorum::PathStep& step) {
-      return step.backtracked && step.first_lsn > first.epoch_start;
+      return step.backtracked && step.timeline == first.timeline &&
+             step.first_lsn > first.epoch_start;
     });
   };
   const quorum::Path& path = history.path;

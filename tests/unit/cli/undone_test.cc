@@ -62,6 +62,12 @@ TEST_F(Undone, IsNotWhatWasLostBeforeTheBacktrack) {
   EXPECT_FALSE(IsUndone(back_, Lsn(2401), 0, /*retained_from=*/Lsn(1)));
 }
 
+TEST_F(Undone, IsNotWhatACloneLostInTheGapOfItsParentsBacktrack) {
+  const PgPath root = back_.TryClone(TimelineId(8), {Lsn(700), Lsn(700)}).value();
+  const PgPath clone = Recovered(Recovered(root, 1, 700, 701), 2, 800, 1801);
+  EXPECT_FALSE(IsUndone(clone, Lsn(801)));
+}
+
 TEST_F(Undone, IsNotWhatACrashTookAway) {
   EXPECT_FALSE(IsUndone(recovered_, Lsn(901))) << "if that was acknowledged it is lost";
   EXPECT_FALSE(IsUndone(recovered_, Lsn(900)));

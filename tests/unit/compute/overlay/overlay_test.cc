@@ -302,6 +302,14 @@ TEST(OverlayRules, EveryBacktrackAfterTheFirstBaseCounts) {
   EXPECT_TRUE(WasBacktracked(first, history));
 }
 
+TEST(OverlayRules, AParentsBacktrackBeforeTheCloneDoesNotCount) {
+  quorum::PgPath history = quorum::PgPath::Root(TimelineId(7)).Fork({1, 1}, Lsn(), Lsn(1), Lsn());
+  history = history.TryBacktrack(history, {2, 2}, {Lsn(20), Lsn()}, Lsn(200), {Lsn(50), Lsn()})
+                ->TryClone(TimelineId(8), {Lsn(20), Lsn()})
+                ->Fork({1, 1}, Lsn(20), Lsn(21), Lsn());
+  EXPECT_FALSE(WasBacktracked({TimelineId(8), Lsn(21), Lsn(30)}, history));
+}
+
 // The fixture is the start of a file that PostgreSQL 15's initdb wrote.
 TEST(OverlayControlFile, ReadsARealFileAndRejectsAnyDamage) {
   const std::string bytes = ReadFile("tests/fuzz/seeds/overlay_pg_control");
