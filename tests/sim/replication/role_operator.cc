@@ -14,6 +14,10 @@ std::string DescribeRole(const absl::StatusOr<quorum::Manifest>& volume) {
                       state.copying ? ", copying" : "");
 }
 
+bool IsMirror(const absl::StatusOr<quorum::Manifest>& volume) {
+  return volume.ok() && volume->replication.role == quorum::VolumeRole::kMirror;
+}
+
 }  // namespace
 
 void RoleOperator::Run(Actor& actor) {
@@ -67,7 +71,8 @@ void RoleOperator::Act(Actor& actor, size_t side) {
     status = mirror::Switch(local, remote, kMirroredVolume, {.timeout = Duration::Seconds(4)});
     if (status.ok()) SOMETIMES(sim_switch_completes);
     if (status.ok() && !theirs->replication.is_primary()) SOMETIMES(sim_switch_is_resumed);
-    is_settled_ = is_settled_ || (is_last && status.ok());
+    // After a rival's promotion, a switch succeeds and leaves the other volume as it is.
+    if (is_last && status.ok()) is_settled_ = IsMirror(follow::Inspect(remote, kMirroredVolume));
     if (status.ok()) primary_ = side;
   }
   if (actor.alive()) last_command_ = what + ": " + status.ToString();
