@@ -378,6 +378,8 @@ absl::Status TakeMark::Choose(FillSite& site) {
     if (settled && holder.keeps_forks) fit.push_back(&holder);
   }
   if (fit.empty()) return absl::UnavailableError("every member is coalescing, or lacks a clone");
+  // Each survey may order the holders differently, and retries must reach all of them.
+  if (attempt_ > 0) std::ranges::sort(fit, {}, &Holder::member);
   const Holder& base = *fit[attempt_ % fit.size()];
   TimelineState state{wanted_.promised, wanted_.path, wanted_.manifest, base.mark, wanted_.dropped};
   for (const Holder& holder : wanted_.holders) {

@@ -117,6 +117,9 @@ absl::StatusOr<SnapshotPlan> PlanSnapshot(const WantedTimeline& wanted, const Su
   const Lsn recent = wanted.dropped ? Lsn::None() : std::min(best.mark.up_to, best.told.scl);
   const auto lagging = std::ranges::stable_partition(
       sources, [&](const SnapshotSource& source) { return source.holder->told.scl >= recent; });
+  // Each survey may order the sources differently, and retries must reach all of them.
+  const auto member_of = [](const SnapshotSource& source) { return source.holder->member; };
+  if (attempt > 0) std::ranges::sort(sources.begin(), lagging.begin(), {}, member_of);
   std::swap(sources.front(), sources[attempt % (sources.size() - lagging.size())]);
   plan.mark = sources.front().holder->mark;
   plan.needed = plan.mark.gc_floor;  // it is above the mark while the source coalesces
