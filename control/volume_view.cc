@@ -42,7 +42,9 @@ absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std:
   }
   return Failed(absl::StatusCode::kFailedPrecondition,
                 {absl::StrCat("no compute process has volume ", volume, " open"),
-                 compute.ok() ? "" : std::string(compute.status().message()), Command({"up"})});
+                 compute.ok() ? "the compute opens a volume when a client connects to it"
+                              : std::string(compute.status().message()),
+                 compute.ok() ? Command({"sql", volume, "-c", "select 1"}) : Command({"up"})});
 }
 
 absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::string& volume,

@@ -191,6 +191,14 @@ TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
   EXPECT_EQ(before.at("ended_time"), last.at("began_time"));
 }
 
+TEST_F(Commands, TheAdviceForAVolumeThatIsNotOpenWorks) {
+  ASSERT_EQ(Run({"volume", "create", "raw"}).exit_code, 0);
+  const std::vector<std::string> write = {"page", "raw", "0", "--write", "x"};
+  EXPECT_THAT(Run(write).err, HasSubstr("hexad sql raw -c 'select 1'"));
+  ASSERT_EQ(Run({"sql", "raw", "-c", "select 1"}).exit_code, 0);
+  EXPECT_EQ(Run(write).exit_code, 0);
+}
+
 TEST_F(Commands, AnAckLogWithoutAnMtrProvesNothing) {
   const std::string empty = cluster_->folder().Write("empty.log", "");
   const Outcome verify = Run({"verify", "main", "--ack-log", empty});
