@@ -112,6 +112,7 @@ EpochNode TreeOf(const v1::History& history, uint64_t vdl) {
   // Who returns to the end of a branch leaves nothing on it, but went back all the same.
   for (const v1::HistoryBranch& branch : history.branches()) {
     ForEach(root, [&](EpochNode& node) {
+      if (node.timeline != whole.front().back()->timeline()) return;
       const bool left = node.epoch == branch.left_by() && node.how == EpochBegan::kRestarted;
       if (left) node.how = EpochBegan::kWentBack;
     });

@@ -162,6 +162,10 @@ class Tree(page_case.PageCase):
         self.assertEqual(self.read(first, second, {**farther, "t1": 300, "last_lsn": 300}, back, clone),
                          {"line": [1, 4], "clones": [["dev", [2, 2]]],
                           "branches": [[2, 100, 200, 200, [1, None]], [3, 200, 300, 300, [1, None]]]})
+        # A clone's epoch 1 is not the epoch 1 of this volume.
+        child = epoch(1, "clone", 110, None, (1, 60), volume="dev")
+        nested = {**child, "volume": "lab", "from": {"volume": "dev", "epoch": 1, "t": 120, "lsn": 70}}
+        self.assertEqual(self.read(first, second, child, nested)["clones"], [["dev", [1, None]], ["lab", [1, None]]])
 
 
 class Tour(page_case.PageCase):

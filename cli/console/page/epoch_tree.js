@@ -16,7 +16,7 @@ export function readTree(epochs, volume) {
   const {branches, branchOf} = branchesOf(own, visible);
   const clones = clonesOf(epochs, volume);
   for (const {fork} of [...branches, ...clones]) {
-    if (fork && !(fork.lsn <= visible.get(fork.epoch)?.lsn)) fork.branch = branchOf.get(fork.epoch);
+    if (fork?.volume === volume && !(fork.lsn <= visible.get(fork.epoch)?.lsn)) fork.branch = branchOf.get(fork.epoch);
   }
   return {
     line: own.filter(epoch => visible.has(epoch.epoch)).map(epoch => ({...epoch, until: visible.get(epoch.epoch).t})),
