@@ -16,6 +16,7 @@
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/base/wait.h"
+#include "control/volume_policy.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
@@ -86,7 +87,10 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   const auto state = control::OpenInCompute(launcher->cluster(), options.volume);
-  if (!state.ok()) return state.status();
+  if (!state.ok()) {
+    const absl::Status found = control::FindVolume(launcher->cluster(), options.volume).status();
+    return absl::IsNotFound(found) ? found : state.status();
+  }
   if (!options.force) {
     if (absl::Status raw = CheckHoldsNoDatabase(*launcher, options.volume); !raw.ok()) return raw;
   }

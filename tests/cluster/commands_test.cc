@@ -170,7 +170,7 @@ TEST_F(Commands, VerifyTellsWhatABacktrackUndidFromWhatIsThere) {
 
 // The parent's empty epoch starts at an LSN between those of the clone's two epochs.
 TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
-  const auto write_and_go_back = [](const std::string& volume) {
+  const auto write_and_backtrack = [](const std::string& volume) {
     const std::string create = absl::StrCat("create table ", volume, "(a int)");
     ASSERT_EQ(Run({"sql", volume, "-c", create}).exit_code, 0);
     const std::string lsn = Run({"history", volume, "--json"}).Json().at("vdl").dump();
@@ -178,9 +178,9 @@ TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
     ASSERT_EQ(Run({"backtrack", volume, "--to", lsn}).exit_code, 0);
   };
   ASSERT_EQ(Run({"volume", "create", "parent"}).exit_code, 0);
-  ASSERT_NO_FATAL_FAILURE(write_and_go_back("parent"));
+  ASSERT_NO_FATAL_FAILURE(write_and_backtrack("parent"));
   ASSERT_EQ(Run({"clone", "parent", "child"}).exit_code, 0);
-  ASSERT_NO_FATAL_FAILURE(write_and_go_back("child"));
+  ASSERT_NO_FATAL_FAILURE(write_and_backtrack("child"));
   nlohmann::json before;
   nlohmann::json last = Run({"history", "child", "--json"}).Json().at("tree");
   while (!last.at("children").empty()) {
@@ -192,8 +192,9 @@ TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
 }
 
 TEST_F(Commands, TheAdviceForAVolumeThatIsNotOpenWorks) {
-  ASSERT_EQ(Run({"volume", "create", "raw"}).exit_code, 0);
   const std::vector<std::string> write = {"page", "raw", "0", "--write", "x"};
+  EXPECT_THAT(Run(write).err, HasSubstr("there is no volume raw"));
+  ASSERT_EQ(Run({"volume", "create", "raw"}).exit_code, 0);
   EXPECT_THAT(Run(write).err, HasSubstr("hexad sql raw -c 'select 1'"));
   ASSERT_EQ(Run({"sql", "raw", "-c", "select 1"}).exit_code, 0);
   EXPECT_EQ(Run(write).exit_code, 0);
