@@ -27,7 +27,7 @@
 //   - last_lsn never falls, and first_lsn lies above the last_lsn of the step before;
 //   - an empty step (last_lsn < first_lsn) ends where it began: its last_lsn is its own fork;
 //   - only the newest step is open-ended (Max()), and it always is;
-//   - a timeline's steps stand together, its epochs and its first_lsns rising.
+//   - a timeline's steps stand together; epochs and first_lsns rise only within a timeline.
 #pragma once
 
 #include <cstddef>

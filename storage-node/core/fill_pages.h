@@ -118,7 +118,7 @@ class CopyPages final : public FillStep {
 // index and the lists of cleared pages.
 class TakeMark final : public FillStep {
  public:
-  // `attempt`: how often this failed; each attempt prefers another member. `wanted` outlives the step.
+  // `attempt`: how often this failed; retries take the members in turn. `wanted` outlives the step.
   TakeMark(const WantedTimeline& wanted, size_t attempt) : wanted_(wanted), attempt_(attempt) {}
   absl::StatusOr<bool> Advance(FillSite& site) override;
 

@@ -18,7 +18,7 @@ struct SnapshotPlan {
   Lsn needed;  // a snapshot with a lower mark would lose records that are coalesced here
 };
 
-// Each `attempt` prefers another first source. UNAVAILABLE if no peer's snapshot is safe to use.
+// Retries put each source first in turn. UNAVAILABLE if no peer's snapshot is safe to use.
 absl::StatusOr<SnapshotPlan> PlanSnapshot(const WantedTimeline& wanted, const Survey& survey,
                                           const SegmentTimelines& here, size_t attempt);
 
