@@ -212,6 +212,12 @@ TEST(ProcessTest, ThoseStartedTogetherShareANewSessionWhateverBecomesOfOne) {
   ASSERT_EQ(all.size(), 3u);
   ASSERT_TRUE(all[0].ok() && all[2].ok());
   EXPECT_THAT(std::string(all[1].status().message()), HasSubstr("No such file"));
+  // The kernel closes the descriptors, which ends the spawn, before it publishes the arguments.
+  const auto has_arguments = [&]() -> absl::StatusOr<bool> {
+    return ArgumentsOf(all[2]->pid).size() > 1;
+  };
+  EXPECT_TRUE(
+      control::WaitUntil({"its arguments", control::Millis(30'000), ""}, has_arguments).ok());
   EXPECT_THAT(ArgumentsOf(all[2]->pid), ElementsAre("/bin/sleep", "101"));
   EXPECT_EQ(getsid(all[0]->pid), getsid(all[2]->pid));
   EXPECT_NE(getsid(all[0]->pid), getsid(0));
