@@ -217,7 +217,7 @@ History Bounded(size_t hot_log_limit_bytes) {
 Cargo Large(size_t bytes) { return {Epoch(1), 0, 101, 101 + bytes / 64}; }
 
 TEST(Bounds, AcceptAHotLogBelowItsLimitAndRefuseOneFarAbove) {
-  for (const size_t boxcars : {1, 7}) {
+  for (const size_t boxcars : {1, 4}) {
     auto h = Bounded(512 << 10);
     h.StartFirstEpoch();
     std::vector<Cargo> all = {Large(900 << 10)};
@@ -228,7 +228,7 @@ TEST(Bounds, AcceptAHotLogBelowItsLimitAndRefuseOneFarAbove) {
     const auto core = CoreOn(h, 0, all);
     h.Run(0, core.get());
     h.Look();
-    EXPECT_EQ(h.refused(), boxcars == 7) << h.failure();
+    EXPECT_EQ(h.refused(), boxcars == 4) << h.failure();
   }
 }
 

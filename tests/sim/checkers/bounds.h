@@ -2,8 +2,7 @@
 //
 //   - A node's hot log in memory. Above its limit appends are refused that close no gap, above
 //     twice the limit all of them and gossip. What was taken a moment before may come on top: one
-//     answer of gossip, a refill, or two parts of a rebuild's log, since it asks for the next part
-//     while the last one is coalesced.
+//     answer of gossip, or a refill.
 //   - Epoch numbers. Every attempt of an opening takes one, and contenders pause between attempts:
 //     the rate below is several times what the worst runs use, and far below a livelock.
 #pragma once
@@ -15,7 +14,7 @@ namespace hexad::sim {
 
 class BoundsChecker : public Checker {
  public:
-  static constexpr size_t kOnTopBytes = 2 * quorum::kMaxLogPartBytes;
+  static constexpr size_t kOnTopBytes = quorum::kMaxLogPartBytes;
   static constexpr uint32_t kFirstEpochs = 10;
   static constexpr uint32_t kEpochsPerSecond = 3;
 
