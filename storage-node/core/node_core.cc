@@ -53,7 +53,12 @@ void NodeCore::Step(const Input& in, Instant now, Effects& out) {
   for (const Input& held : stamps_.Advance(identity_.cluster, now, out)) Dispatch(held, now, out);
   if (stamps_.NeedsWrite(now)) PersistFor(StampWait{}, {}, out);
   if (stamps_.state() != StampGuard::State::kServing) return;
-  if (!changing_.empty()) AdvanceChanges(now, out);
+  if (!changing_.empty()) {
+    // Rebuilds fetch log between two coalescings, but not at twice the limit. That wait ends, since
+    // the node takes no other log there. If coalescing fails, a rebuild may be the cure.
+    if (hot_bytes_ >= 2 * options_.hot_log_limit_bytes && !coalescing_failed_) MaybeCoalesce(out);
+    AdvanceChanges(now, out);
+  }
   if (sweeps_.has_turn()) MaybeSweep(out);
   MaybeCoalesce(out);
   MaybeSweep(out);

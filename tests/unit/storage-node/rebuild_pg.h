@@ -118,7 +118,13 @@ class RebuildPg : public testing::Test {
     if (std::holds_alternative<quorum::AskVersions>(ask.ask.what)) ++page_requests_;
     const NodeEffect effect = node(peer).Do(FillAsked{CallId(3), ask.ask}).back();
     if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
-    return Serve(node(peer), std::get<ServeFill>(effect).plan);
+    quorum::FillAnswer answer = Serve(node(peer), std::get<ServeFill>(effect).plan);
+    auto* part = std::get_if<quorum::FillPart>(&answer);
+    if (part != nullptr && part->boxcars.size() > boxcars_per_part_) {
+      part->boxcars.resize(boxcars_per_part_);
+      part->more = true;
+    }
+    return answer;
   }
   void RepeatOrder() {
     for (int i = 0; i < kMember; ++i) {
@@ -204,6 +210,7 @@ class RebuildPg : public testing::Test {
   std::set<int> down_;
   std::vector<TimelineId> ordered_ = {kParent};
   std::deque<NodeEffect> effects_;
+  size_t boxcars_per_part_ = SIZE_MAX;
   int page_requests_ = 0;
   int writes_ = 0;
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "storage-node/core/segment_timelines.h"
+#include "storage-node/work/scrub_runner.h"
 #include "tests/unit/storage-node/rebuild_pg.h"
 
 namespace hexad::storage_node {
@@ -127,6 +128,108 @@ TEST_F(RebuildTest, CopiesOnlyLogFromSealedPeersThatStillHaveIt) {
   Send(quorum::Seal{member().To(Epoch(2))});
   ASSERT_TRUE(Rebuild());
   EXPECT_EQ(page_requests_, 0);
+}
+
+// The member lacks only log. A single part of it takes the hot log past twice its limit.
+class RebuildWithASmallHotLog : public RebuildTest {
+ protected:
+  RebuildWithASmallHotLog() {
+    CreateVolume();
+    CoalesceAll();
+    down_ = {kMember};
+    WriteAllPages();
+    boxcars_per_part_ = 1;
+    member().options.fill.bytes_per_second = UINT64_MAX;
+    member().options.hot_log_limit_bytes = 100;
+    member().options.coalesce_at_bytes = 1;
+    member().options.scrub_pages = kPageCount;
+    EXPECT_TRUE(member().Start().ok());
+  }
+  template <class Kind>
+  const Kind* Next() const {
+    return effects_.empty() ? nullptr : std::get_if<Kind>(&effects_.front());
+  }
+  size_t HotBytes() { return member().core->Describe(member().now).at(0).hot_log_bytes; }
+  // Runs until the hot log has its first part, and returns its size.
+  size_t FetchOnePart() {
+    for (int turn = 0; turn < 100 && HotBytes() == 0; ++turn) Turn();
+    return HotBytes();
+  }
+  // Runs a scrub of a corrupt page up to its request for a peer's versions, and returns that.
+  std::optional<ScrubPeer> StartPageRepair() {
+    Corrupt(kMember, kPageCount - 1);
+    for (int turn = 0; turn < 100; ++turn) {
+      if (effects_.empty()) {
+        member().now = member().now + Duration::Seconds(1);
+        Give(Tick{});
+      } else if (const auto* own = Next<ScrubOwn>()) {
+        Give(Scrubbed{own->question, {}, RunScrub(member().store, own->plan).value()});
+        effects_.pop_front();
+      } else if (const auto* ask = Next<ScrubPeer>()) {
+        if (ask->ask.with_versions) return *ask;
+        const NodeEffect serve = node(0).Step(ScrubAsked{CallId(5), ask->ask}).at(0);
+        const auto digests = RunScrub(node(0).store, std::get<ServeScrub>(serve).plan);
+        Give(Scrubbed{ask->question, ask->peer, digests.value()});
+        effects_.pop_front();
+      } else {
+        Turn();
+      }
+    }
+    return std::nullopt;
+  }
+};
+
+TEST_F(RebuildWithASmallHotLog, FetchesNoLogAtTwiceTheLimit) {
+  const size_t part = FetchOnePart();
+  ASSERT_GT(part, 2 * member().options.hot_log_limit_bytes);
+  for (int turn = 0; !IsHealthy(kParent); ++turn) {
+    ASSERT_LT(turn, 200) << Report().rebuild.trouble;
+    Turn();
+    ASSERT_LT(HotBytes(), 2 * part);
+  }
+}
+
+// Other volumes may write up to twice the limit, and could keep the coalescer busy forever.
+TEST_F(RebuildWithASmallHotLog, GoesBeforeTheCoalescerBelowTwiceTheLimit) {
+  const size_t limit = member().options.hot_log_limit_bytes = 500;
+  ASSERT_TRUE(member().Start().ok());
+  ASSERT_THAT(FetchOnePart(), testing::AllOf(testing::Gt(limit), testing::Lt(2 * limit)));
+  ASSERT_NE(Next<Persist>(), nullptr);
+  Turn();
+  EXPECT_NE(Next<AskFill>(), nullptr);
+}
+
+TEST_F(RebuildWithASmallHotLog, DoesNotWaitForACoalescerThatFails) {
+  for (int turn = 0; !IsHealthy(kParent); ++turn) {
+    ASSERT_LT(turn, 200) << Report().rebuild.trouble;
+    if (const auto* job = Next<Coalesce>()) {
+      Give(Coalesced{job->ticket, absl::DataLossError("a page is corrupt")});
+      effects_.pop_front();
+    } else {
+      Turn();
+    }
+  }
+  EXPECT_GT(HotBytes(), kPageCount * member().options.hot_log_limit_bytes);
+}
+
+TEST_F(RebuildWithASmallHotLog, WaitsWhileAScrubBlocksTheCoalescer) {
+  // The start of a rebuild ends a scrub of its PG, so the scrub begins between two parts.
+  const size_t part = FetchOnePart();
+  for (int turn = 0; turn < 10 && HotBytes() > 0; ++turn) Turn();
+  const auto delayed = std::exchange(effects_, {});
+  const auto request = StartPageRepair();
+  ASSERT_TRUE(request.has_value());
+  effects_ = delayed;
+  EXPECT_FALSE(Rebuild(20));
+  EXPECT_GT(HotBytes(), 0U);
+  EXPECT_LT(HotBytes(), 2 * part);
+
+  // No peer responds, so the scrub gives up.
+  effects_.assign(1, *request);
+  for (; const auto* ask = Next<ScrubPeer>(); effects_.pop_front()) {
+    Give(Scrubbed{ask->question, ask->peer, std::nullopt});
+  }
+  EXPECT_TRUE(Rebuild()) << Report().rebuild.trouble;
 }
 
 TEST_F(RebuildTest, LearnsAMissedBacktrackAndOutbidsTheRecoveryThatSealedIt) {
