@@ -2,13 +2,13 @@
 """other_debian_test.py HEXAD: the last commit in a fresh root of the Debian release that this machine does not run.
 
 It runs the README's two commands there, builds and installs the package, and then mixes it with HEXAD."""
+import fcntl
 import os
 import pathlib
 import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 
 import debian_root
 
@@ -45,13 +45,18 @@ def mix(hexad, root):
 
 
 def main(hexad):
+    root = debian_root.CACHE / "other-release"
     debian_root.CACHE.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=debian_root.CACHE) as directory:
-        root = pathlib.Path(directory) / "root"
+    with open(debian_root.CACHE / "other-release.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if root.exists():
+            shutil.rmtree(root)
+        print(f"After a failure, the root and its logs stay in {root} until the next run.", flush=True)
         make_root(root, OTHER_RELEASE[debian_root.own_release()])
         for command in COMMANDS:
             run_inside(root, command)
         mix(hexad, root)
+        shutil.rmtree(root)
 
 
 if __name__ == "__main__":
