@@ -38,7 +38,7 @@ struct AskVersions {
   bool with_holes = false;            // holes stand in for unreadable versions; needs level 3
 };
 
-// What some pages are at `at`, a record of the newest history. `floor` as above.
+// Some pages at `at`, a record of the newest history. Refused if merged above `at` and `floor`.
 struct AskDigests {
   Lsn at;
   Lsn floor;

@@ -98,7 +98,7 @@ class SourcePlanner {
     bool readable = timelines_.CheckAncestors(log.begun()).ok();
     if (!ask.only_forks) {
       if (timeline_.dropped) return absl::OutOfRangeError("it was dropped");
-      if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
+      if (auto status = CheckFloor(std::max(ask.floor, ask.at)); !status.ok()) return status;
       readable = readable && log.begun().path.CanForkAt(ask.at) && log.scl() >= ask.at &&
                  !log.is_damaged();
     }

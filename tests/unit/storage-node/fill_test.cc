@@ -61,20 +61,45 @@ TEST_F(FillTest, GoesOnAfterACrashAtEveryPoint) {
   ExpectSamePages();
 }
 
-TEST_F(FillTest, TakesAnotherSourceWhenDigestsDiffer) {
-  int forged = 0;
-  forge_ = [&](int source, quorum::FillPart& part) {
-    for (quorum::FilledVersion& filled : part.versions) {
-      if (source != 0 || filled.page == kChainPage || filled.version.bytes.empty()) continue;
-      std::string bytes(filled.version.bytes.view());
-      bytes.back() ^= 1;
-      filled.version.bytes = BytesRef::Own(std::move(bytes));
-      ++forged;
-    }
-  };
+class FillFromAWrongSource : public FillTest {
+ protected:
+  FillFromAWrongSource() {
+    forge_ = [this](int source, quorum::FillPart& part) {
+      for (quorum::FilledVersion& filled : part.versions) {
+        if (source != 0 || filled.page == kChainPage || filled.version.bytes.empty()) continue;
+        std::string bytes(filled.version.bytes.view());
+        bytes.back() ^= 1;
+        filled.version.bytes = BytesRef::Own(std::move(bytes));
+        ++forged_;
+      }
+    };
+  }
+  int forged_ = 0;
+};
+
+TEST_F(FillFromAWrongSource, TakesAnotherSourceWhenDigestsDiffer) {
   Replace();
-  EXPECT_GT(forged, 0);
+  EXPECT_GT(forged_, 0);
   ExpectSamePages(1);
+}
+
+TEST_F(FillFromAWrongSource, MembersWithAHigherFloorStillContradictIt) {
+  StartFilling();
+  ASSERT_TRUE(RunUntil([&] { return forged_ > 0; }));
+  for (int i = 1; i < kJoining; ++i) {
+    node(i).Do(DiskSpaceChanged{/*low=*/true});
+    node(i).Ask(quorum::Append{To(), last_, kCoalesced, {}});
+    node(i).Sweep();
+    ASSERT_EQ(node(i).core->Describe(node(i).now).at(0).gc_floor, kCoalesced);
+  }
+  ASSERT_TRUE(RunUntil([&] { return absl::StrContains(Progress()->trouble, "contradict"); }));
+  forge_ = [](int, quorum::FillPart&) {};
+  ASSERT_TRUE(CatchUp());
+  CountBoth();
+  ASSERT_TRUE(BecomeWhole());
+  for (uint32_t page = 0; page < kPages; ++page) {
+    EXPECT_EQ(Page(kJoining, page, last_).value(), Page(1, page, last_).value()) << page;
+  }
 }
 
 TEST_F(FillTest, ALearnerWithABadBlockReportsItsOwnDisk) {
