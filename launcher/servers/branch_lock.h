@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "process/unique_fd.h"
 

@@ -141,7 +141,7 @@ TEST(ArchiveCatalog, AnIdlePeriodRestoresOnlyAtTheEndOfTheLog) {
 
 TEST(ArchiveCatalog, AClockThatWentBackShowsInTheNames) {
   std::string bytes;
-  for (const auto [lsn, time] : {std::pair(101, 1010), {102, 5000}, {103, 2000}, {104, 6000}}) {
+  for (const auto& [lsn, time] : {std::pair(101, 1010), {102, 5000}, {103, 2000}, {104, 6000}}) {
     follow::WithRecord({static_cast<uint64_t>(lsn), static_cast<uint64_t>(lsn - 1)}, 0, 1,
                        [&](quorum::RecordView record) {
                          record.commit_time = CommitTime(time);
