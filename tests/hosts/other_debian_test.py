@@ -48,7 +48,7 @@ def main(hexad):
     root = debian_root.CACHE / "other-release"
     debian_root.CACHE.mkdir(parents=True, exist_ok=True)
     with open(debian_root.CACHE / "other-release.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)  # fails if another run uses the root
         if root.exists():
             shutil.rmtree(root)
         print(f"After a failure, the root and its logs stay in {root} until the next run.", flush=True)
