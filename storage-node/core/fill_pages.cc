@@ -62,6 +62,13 @@ FillRecord RecordWith(const FillSite& site, TimelineId timeline, std::optional<T
   return record;
 }
 
+// Such a member refuses to send versions until the learner takes a new mark.
+bool HasSourceWithHigherFloor(FillSite& site, const WantedTimeline& wanted) {
+  const Lsn own = site.timelines().At(wanted.id).log.gc_floor();
+  const auto is_higher = [own](const Holder& holder) { return holder.mark.gc_floor > own; };
+  return !wanted.dropped && std::ranges::any_of(wanted.holders, is_higher);
+}
+
 }  // namespace
 
 uint64_t EndOfPages(const SegmentTimelines& timelines, const TimelineLog& log) {
@@ -353,6 +360,9 @@ absl::StatusOr<bool> CopyPages::Advance(FillSite& site) {
       next_ += count;
     }
     const auto done = open->second.Advance(copy);
+    if (absl::IsDataLoss(done.status()) && HasSourceWithHigherFloor(site, wanted_)) {
+      return absl::OutOfRangeError(done.status().message());  // so that the copy restarts
+    }
     if (!done.ok()) return done.status();
     if (!*done || open != stretches_.begin()) {
       ++open;

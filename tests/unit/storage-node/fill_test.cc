@@ -83,7 +83,7 @@ TEST_F(FillFromAWrongSource, TakesAnotherSourceWhenDigestsDiffer) {
   ExpectSamePages(1);
 }
 
-TEST_F(FillFromAWrongSource, MembersWithAHigherFloorStillContradictIt) {
+TEST_F(FillFromAWrongSource, MembersWithAHigherFloorContradictAndReplaceIt) {
   StartFilling();
   ASSERT_TRUE(RunUntil([&] { return forged_ > 0; }));
   for (int i = 1; i < kJoining; ++i) {
@@ -93,8 +93,7 @@ TEST_F(FillFromAWrongSource, MembersWithAHigherFloorStillContradictIt) {
     ASSERT_EQ(node(i).core->Describe(node(i).now).at(0).gc_floor, kCoalesced);
   }
   ASSERT_TRUE(RunUntil([&] { return absl::StrContains(Progress()->trouble, "contradict"); }));
-  forge_ = [](int, quorum::FillPart&) {};
-  ASSERT_TRUE(CatchUp());
+  ASSERT_TRUE(RunUntil([&] { return Progress()->caught_up; }, 20'000));
   CountBoth();
   ASSERT_TRUE(BecomeWhole());
   for (uint32_t page = 0; page < kPages; ++page) {
