@@ -5,6 +5,7 @@
 #include "replication/store/open_archive.h"
 #include "replication/store/s3_response.h"
 #include "replication/store/s3_store.h"
+#include "replication/store/secret_files.h"
 #include "tests/objectstore/mock_s3.h"
 #include "tests/objectstore/store_testing.h"
 

@@ -1,6 +1,7 @@
 // A PG of six nodes that gets a seventh: memberships at a segment, and the fill from end to end.
 #include <gmock/gmock.h>
 
+#include "absl/strings/match.h"
 #include "quorum/base/prng.h"
 #include "storage-node/core/segment_timelines.h"
 #include "storage-node/log/chain_index.h"
