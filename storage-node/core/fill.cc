@@ -32,6 +32,8 @@ bool Fill::StartStep(Instant now) {
       return StartRound(now);
     case Phase::kSurveying: {
       std::set<TimelineId> hopeless;
+      // A round may have made progress and then failed for another reason.
+      if (stall_.has_value() && StallPoint(stall_->timeline) != stall_->reached) stall_.reset();
       const bool has_ancestors = stall_.has_value() && stall_->suspects.size() > 1;
       if (stall_.has_value() &&
           now - stall_->since >= (has_ancestors ? ancestors_patience_ : kPatience)) {
@@ -189,10 +191,7 @@ void Fill::NoteStall(Instant now, const absl::Status& why) {
     return;
   }
   const TimelineId timeline = wanted_[at_].id;
-  // A writer keeps the mark of a damaged log moving, which does not repair it.
-  const bool is_damaged =
-      phase_ == Phase::kCatchingUp && site_.timelines().Find(timeline)->log.is_damaged();
-  const uint64_t reached = is_damaged ? 0 : Reached(timeline);
+  const uint64_t reached = StallPoint(timeline);
   if (!stall_.has_value() || stall_->timeline != timeline || stall_->reached != reached) {
     stall_ = Stall{timeline, now, reached, {timeline}};
   }
@@ -200,6 +199,13 @@ void Fill::NoteStall(Instant now, const absl::Status& why) {
   for (const quorum::Inherited& from : quorum::InheritedBy(wanted_[at_].path)) {
     stall_->suspects.insert(from.timeline());
   }
+}
+
+uint64_t Fill::StallPoint(TimelineId timeline) const {
+  if (site_.record().unfinished.contains(timeline)) return Reached(timeline);
+  const auto* state = site_.timelines().Find(timeline);
+  // A writer keeps the mark of a damaged log moving, which does not repair it.
+  return state == nullptr || state->log.is_damaged() ? 0 : Reached(timeline);
 }
 
 uint64_t Fill::Reached(TimelineId timeline) const {

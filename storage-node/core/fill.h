@@ -70,6 +70,7 @@ class Fill {
   void EndRound(Instant now, const absl::Status& how);
   void NoteStall(Instant now, const absl::Status& why);
   void MaybeLeaveOut(Instant now, const absl::Status& why);
+  uint64_t StallPoint(TimelineId timeline) const;
   uint64_t Reached(TimelineId timeline) const;
   void Finish();
   bool MakesWhole() const;

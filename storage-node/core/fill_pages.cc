@@ -62,7 +62,7 @@ FillRecord RecordWith(const FillSite& site, TimelineId timeline, std::optional<T
   return record;
 }
 
-// Such a member refuses to send versions until the learner takes a new mark.
+// A member with a higher GC floor refuses to send versions until the learner takes a new mark.
 bool HasSourceWithHigherFloor(FillSite& site, const WantedTimeline& wanted) {
   const Lsn own = site.timelines().At(wanted.id).log.gc_floor();
   const auto is_higher = [own](const Holder& holder) { return holder.mark.gc_floor > own; };

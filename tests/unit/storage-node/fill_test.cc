@@ -75,6 +75,18 @@ class FillFromAWrongSource : public FillTest {
       }
     };
   }
+  void RunUntilOnlyTheWrongSourceHasTheFloor() {
+    StartFilling();
+    ASSERT_TRUE(RunUntil([&] { return forged_ > 0; }));
+    for (int i = 1; i < kJoining; ++i) {
+      node(i).Do(DiskSpaceChanged{/*low=*/true});
+      node(i).Ask(quorum::Append{To(), last_, kCoalesced, {}});
+      node(i).Sweep();
+      ASSERT_EQ(node(i).core->Describe(node(i).now).at(0).gc_floor, kCoalesced);
+    }
+    ASSERT_TRUE(RunUntil([&] { return absl::StrContains(Progress()->trouble, "contradict"); }));
+  }
+
   int forged_ = 0;
 };
 
@@ -85,21 +97,30 @@ TEST_F(FillFromAWrongSource, TakesAnotherSourceWhenDigestsDiffer) {
 }
 
 TEST_F(FillFromAWrongSource, MembersWithAHigherFloorContradictAndReplaceIt) {
-  StartFilling();
-  ASSERT_TRUE(RunUntil([&] { return forged_ > 0; }));
-  for (int i = 1; i < kJoining; ++i) {
-    node(i).Do(DiskSpaceChanged{/*low=*/true});
-    node(i).Ask(quorum::Append{To(), last_, kCoalesced, {}});
-    node(i).Sweep();
-    ASSERT_EQ(node(i).core->Describe(node(i).now).at(0).gc_floor, kCoalesced);
-  }
-  ASSERT_TRUE(RunUntil([&] { return absl::StrContains(Progress()->trouble, "contradict"); }));
+  ASSERT_NO_FATAL_FAILURE(RunUntilOnlyTheWrongSourceHasTheFloor());
   ASSERT_TRUE(RunUntil([&] { return Progress()->caught_up; }, 20'000));
   CountBoth();
   ASSERT_TRUE(BecomeWhole());
   for (uint32_t page = 0; page < kPages; ++page) {
     EXPECT_EQ(Page(kJoining, page, last_).value(), Page(1, page, last_).value()) << page;
   }
+}
+
+TEST_F(FillFromAWrongSource, ACopyThatAdvancedAfterAStallSurvivesAnOutage) {
+  ASSERT_NO_FATAL_FAILURE(RunUntilOnlyTheWrongSourceHasTheFloor());
+  bool is_at_last_page = false;
+  forge_ = [&](int, quorum::FillPart& part) {
+    for (const auto& filled : part.versions) is_at_last_page |= filled.page == PageNo(kPages - 1);
+  };
+  ASSERT_TRUE(RunUntil([&] { return is_at_last_page; }));
+  away_ = {0, 1, 2, 3, 4, 5};
+  const Instant back = joining().now + Duration::Seconds(30);
+  ASSERT_TRUE(RunUntil([&] { return joining().now > back; }, 20'000));
+  away_.clear();
+  ASSERT_TRUE(CatchUp());
+  CountBoth();
+  ASSERT_TRUE(BecomeWhole());
+  EXPECT_EQ(joining().core->Describe(joining().now).at(0).gc_floor, kFloor) << "it started over";
 }
 
 TEST_F(FillTest, ALearnerWithABadBlockReportsItsOwnDisk) {
