@@ -182,14 +182,12 @@ absl::Status ServerRegister::Connect() {
 
 absl::StatusOr<ServerSpec> ServerRegister::Read() {
   if (absl::Status connected = Connect(); !connected.ok()) return connected;
-  return DecodeServerSpec(key_, compute::RegisterClient(nodes_).Read(key_, kServerReadTimeout));
+  return DecodeServerSpec(key_, compute::RegisterClient(nodes_).Peek(key_, kServerReadTimeout));
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::ReadByBallot() {
   if (absl::Status connected = Connect(); !connected.ok()) return connected;
-  const auto keep = [](const std::string& current) { return current; };
-  return DecodeServerSpec(key_,
-                          compute::RegisterClient(nodes_).Change(key_, kServerReadTimeout, keep));
+  return DecodeServerSpec(key_, compute::RegisterClient(nodes_).Decide(key_, kServerReadTimeout));
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::Write(const ServerSpec& spec) {

@@ -19,6 +19,7 @@
 #include "compute/repair/give_orders.h"
 #include "compute/repair/repair_registers.h"
 #include "compute/repair/survey.h"
+#include "process/status_macros.h"
 #include "proto/repair_codec.h"
 #include "quorum/lease.h"
 #include "quorum/log/record.h"
@@ -45,6 +46,11 @@ absl::Status CheckOptions(const CreateOptions& options) {
   const auto quorums =
       quorum::QuorumSet::KOfN(static_cast<int>(options.write), static_cast<int>(options.of));
   return quorums.status();
+}
+
+bool HasOwnCommit(const VolumeStatus& volume) {
+  return volume.history.has_value() &&
+         volume.history->path.Visible(volume.manifest.timeline, volume.vdl);
 }
 
 // REQUIRES: others can see the use by now (servers/core/branch_expiry.h).
@@ -130,7 +136,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   if (absl::IsAlreadyExists(status)) Forget(name, entry.timeline, {entry.first_pg});
   if (!status.ok()) return status;
   // Until now the timeline was an orphan, which an operator may drop.
-  const auto drop = registers_.Read(DropKey(entry.timeline), kNameTimeout);
+  const auto drop = registers_.Peek(DropKey(entry.timeline), kNameTimeout);
   if (!drop.ok() || drop->empty()) return drop.status();
   status = DropName(registers_, name, entry.timeline, RandomNumber());
   return status.ok() ? absl::NotFoundError(absl::StrCat("volume ", name, " was dropped meanwhile"))
@@ -138,7 +144,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
 }
 
 absl::StatusOr<std::string> ClusterClient::ReadFreeName(const std::string& name) {
-  auto value = registers_.Read(NameKey(name), kNameTimeout);
+  auto value = registers_.Peek(NameKey(name), kNameTimeout);
   if (!value.ok()) return value.status();
   const auto entry = DecodeName(name, *value);
   if (!entry.ok()) return entry.status();
@@ -208,11 +214,17 @@ void ClusterClient::Forget(const std::string& name, TimelineId timeline,
 
 absl::StatusOr<VolumeEntry> ClusterClient::Find(const std::string& name) {
   if (const absl::Status status = quorum::CheckVolumeName(name); !status.ok()) return status;
-  const auto value = registers_.Read(NameKey(name), kNameTimeout);
+  auto value = registers_.Read(NameKey(name), kNameTimeout);
+  const bool is_unconfirmed = absl::IsAborted(value.status());
+  if (is_unconfirmed) value = registers_.Peek(NameKey(name), kNameTimeout);
   if (!value.ok()) return value.status();
   auto entry = DecodeName(name, *value);
   if (!entry.ok()) return entry.status();
   if (entry->has_value()) return **std::move(entry);
+  if (is_unconfirmed) {  // after NOT_FOUND, callers delete what belongs to the volume
+    return absl::UnavailableError(absl::StrCat("too few nodes respond to confirm that volume ",
+                                               name, " was dropped; start the others"));
+  }
   return absl::NotFoundError(
       absl::StrCat("no volume ", name, "; create it: hexad volume create ", name));
 }
@@ -284,6 +296,7 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   const auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   if (auto may = CheckUnprotected(entry->policy, name); !may.ok()) return may;
+  RETURN_IF_ERROR(ConfirmName(registers_, name, entry->timeline));
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
@@ -345,7 +358,10 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
     const absl::Status readable = CheckReadable(volume->Status().manifest.replication, name);
     if (!readable.ok()) return readable;
   }
-  if (!options.read_only) may = RecordUse(registers_, *entry);
+  if (options.read_only) return volume;
+  // The creation may be unfinished, unless an earlier writer has confirmed it and committed.
+  if (!HasOwnCommit(volume->Status())) may = ConfirmName(registers_, name, entry->timeline);
+  if (may.ok()) may = RecordUse(registers_, *entry);
   if (!may.ok()) return may;
   return volume;
 }

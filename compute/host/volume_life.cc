@@ -28,7 +28,7 @@ constexpr Duration kBacktrackTimeout = Duration::Seconds(20);
 absl::Status CheckNameUnprotected(const std::shared_ptr<const ClusterNodes>& nodes,
                                   const std::string& name) {
   const auto value =
-      RegisterClient(std::make_shared<GrpcNodeCalls>(nodes)).Read(NameKey(name), kLocateTimeout);
+      RegisterClient(std::make_shared<GrpcNodeCalls>(nodes)).Peek(NameKey(name), kLocateTimeout);
   if (!value.ok()) return MakeUserError(UserError::kRetry, std::string(value.status().message()));
   const auto wire = ParseName(name, *value);
   return wire.ok() ? CheckUnprotected(PolicyOf(*wire), name) : wire.status();

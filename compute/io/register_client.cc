@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/gather.h"
 #include "compute/repair/core/voters.h"
+#include "process/status_macros.h"
 
 namespace hexad::compute {
 namespace {
@@ -249,7 +250,24 @@ absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Durat
   return absl::UnavailableError(absl::StrCat("register ", key, ": this process stops"));
 }
 
+absl::StatusOr<std::string> RegisterClient::Decide(const std::string& key, Duration timeout) {
+  return Change(key, timeout, [](const std::string& current) { return current; });
+}
+
 absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duration timeout) {
+  ASSIGN_OR_RETURN(Newest newest, FindNewest(key, timeout));
+  if (!newest.may_be_discarded) return std::move(newest.value);
+  return absl::AbortedError(
+      absl::StrCat("register ", key, ": too few nodes respond to confirm its last change"));
+}
+
+absl::StatusOr<std::string> RegisterClient::Peek(const std::string& key, Duration timeout) {
+  ASSIGN_OR_RETURN(Newest newest, FindNewest(key, timeout));
+  return std::move(newest.value);
+}
+
+absl::StatusOr<RegisterClient::Newest> RegisterClient::FindNewest(const std::string& key,
+                                                                  Duration timeout) {
   const std::vector<NodeId> acceptors = RegisterAcceptors(calls_->founders(), key);
   if (acceptors.empty()) return NoAcceptors(key);
   const int copies = static_cast<int>(acceptors.size());
@@ -273,13 +291,13 @@ absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duratio
     holders += state.accepted == best.accepted ? 1 : 0;
   }
   // Seen at fewer than a write quorum it may not be decided: somebody's change is under way, or
-  // died half-way. Deciding it is what any next proposer would do. With three nodes left that
-  // cannot be done, and the value, which no one can change meanwhile, is the answer. It also is
-  // for a caller that may only read: whatever it does with the value changes nothing.
+  // died half-way. Deciding it is what any next proposer would do.
   if (holders < write && responded >= write && calls_->may_propose()) {
-    return Change(key, timeout, [](const std::string& current) { return current; });
+    ASSIGN_OR_RETURN(std::string decided, Decide(key, timeout));
+    return Newest{std::move(decided)};
   }
-  return best.value;
+  // Every later ballot prepares at a write quorum, so it finds a value that a read quorum holds.
+  return Newest{std::move(best.value), holders < RegisterReadQuorum(copies)};
 }
 
 RegisterClient::Listing RegisterClient::List(const std::vector<NodeId>& from,

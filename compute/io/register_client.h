@@ -31,8 +31,15 @@ class RegisterClient {
   // by then.
   absl::StatusOr<std::string> Change(const std::string& key, Duration timeout,
                                      const quorum::RegisterProposer::Change& change);
-  // "" if nothing is registered. UNAVAILABLE without three answers.
+  // A ballot that keeps the value. Afterwards every read finds that value or a later one.
+  absl::StatusOr<std::string> Decide(const std::string& key, Duration timeout);
+  // A value that no ballot can discard, or "" if nothing is registered. UNAVAILABLE without a read
+  // quorum. ABORTED if no read quorum shows the newest value and no ballot is possible. Two read
+  // quorums need not intersect, so only a change that has returned is seen by every later read.
   absl::StatusOr<std::string> Read(const std::string& key, Duration timeout);
+  // Like Read, but returns that newest value instead of ABORTED. It may be from an unfinished
+  // change, so the caller must not delete data or acknowledge a write because of it.
+  absl::StatusOr<std::string> Peek(const std::string& key, Duration timeout);
   // Every register whose key starts with `prefix` and whose value is not empty. UNAVAILABLE if so
   // many voters are unreachable that a register could be missed. It waits only for a write quorum,
   // and may show a value that is not decided yet.
@@ -50,6 +57,12 @@ class RegisterClient {
   Listing List(const std::vector<NodeId>& from, const std::string& prefix, Duration timeout);
 
  private:
+  struct Newest {
+    std::string value;
+    bool may_be_discarded = false;
+  };
+  absl::StatusOr<Newest> FindNewest(const std::string& key, Duration timeout);
+
   std::shared_ptr<NodeCalls> calls_;
 };
 

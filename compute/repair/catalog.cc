@@ -30,7 +30,7 @@ absl::StatusOr<std::set<TimelineId>> ReadDrops(RegisterClient& registers,
   }
   std::set<TimelineId> dropped;
   for (const TimelineId timeline : unnamed) {
-    const auto record = registers.Read(DropKey(timeline), timeout);
+    const auto record = registers.Peek(DropKey(timeline), timeout);
     if (!record.ok()) return record.status();
     if (!record->empty()) dropped.insert(timeline);
   }
@@ -154,8 +154,22 @@ absl::Status ChangePolicy(RegisterClient& registers, const std::string& name, Ti
   return registers.Change(NameKey(name), kCatalogChangeTimeout, apply).status();
 }
 
+absl::Status ConfirmName(RegisterClient& registers, const std::string& name, TimelineId timeline) {
+  const auto value = registers.Read(NameKey(name), kCatalogChangeTimeout);
+  if (absl::IsAborted(value.status())) {
+    return absl::UnavailableError(absl::StrCat("too few nodes respond to confirm that volume ",
+                                               name, " was created; start the others"));
+  }
+  if (!value.ok()) return value.status();
+  ASSIGN_OR_RETURN(const v1::NameValue wire, ParseName(name, *value));
+  if (!IsFreeName(*value, wire) && TimelineId(wire.timeline()) == timeline) return absl::OkStatus();
+  return absl::NotFoundError(
+      absl::StrCat("volume ", name, " was dropped meanwhile, or its creation failed"));
+}
+
 absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline) {
-  const auto name = registers.Read(DropKey(timeline), kCatalogChangeTimeout);
+  // A creator that is still running must find the record, so it needs a write quorum.
+  const auto name = registers.Decide(DropKey(timeline), kCatalogChangeTimeout);
   if (!name.ok()) return name.status();
   if (name->empty()) return absl::AbortedError("the drop is not recorded");
   if (*name == kUnnamed) {
@@ -165,8 +179,7 @@ absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline) {
     return absl::AbortedError("its creator has named it meanwhile");
   }
   // A read could return a tombstone that only a minority has accepted. A ballot decides it.
-  const auto value = registers.Change(NameKey(*name), kCatalogChangeTimeout,
-                                      [](const std::string& now) { return now; });
+  const auto value = registers.Decide(NameKey(*name), kCatalogChangeTimeout);
   if (!value.ok()) return value.status();
   const auto wire = ParseName(*name, *value);
   if (!wire.ok()) return wire.status();

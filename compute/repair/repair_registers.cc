@@ -66,7 +66,7 @@ absl::StatusOr<StoredOrders> DecodeOrders(const std::string& value) {
 }
 
 absl::StatusOr<StoredOrders> ReadStoredOrders(RegisterClient& registers, Duration timeout) {
-  const auto value = registers.Read(kOrdersKey, timeout);
+  const auto value = registers.Peek(kOrdersKey, timeout);
   if (!value.ok()) return value.status();
   return DecodeOrders(*value);
 }

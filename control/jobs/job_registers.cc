@@ -79,7 +79,7 @@ absl::StatusOr<JobStatus> JobRegisters::Look(const JobId& id) const {
 }
 
 absl::StatusOr<JobSpec> JobRegisters::Read(const JobId& id) const {
-  const auto value = compute::RegisterClient(nodes_).Read(SpecKey(id), kJobRegisterTimeout);
+  const auto value = compute::RegisterClient(nodes_).Peek(SpecKey(id), kJobRegisterTimeout);
   if (!value.ok()) return value.status();
   if (value->empty()) return NoSuchJob(id);
   return DecodeJobSpec(id, *value);
@@ -118,7 +118,7 @@ absl::Status JobRegisters::NoteRestored(const std::string& volume,
 absl::StatusOr<RestoredVolume> JobRegisters::ReadRestored(const std::string& volume,
                                                           TimelineId timeline) const {
   const std::string key = kRestoredPrefix + volume;
-  // Unlike Read, this needs no write quorum.
+  // Unlike Peek, this never starts a ballot.
   const auto values = compute::RegisterClient(nodes_).ReadAll(key, kJobRegisterTimeout);
   if (!values.ok()) return values.status();
   const auto found = values->find(key);

@@ -45,7 +45,7 @@ absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const st
   if (!spec.has_init_sql) return InitScripts();
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const std::string value,
-                   compute::RegisterClient(nodes).Read("init/" + volume, kInitScriptsTimeout));
+                   compute::RegisterClient(nodes).Peek("init/" + volume, kInitScriptsTimeout));
   auto scripts = ReadJson(value, InitScripts(), InitScriptsFields);
   if (scripts.ok()) return scripts;
   return Failed(absl::StatusCode::kDataLoss,

@@ -56,7 +56,7 @@ size_t RetiredPorts::Recency(int port) const {
 absl::StatusOr<RetiredPorts> ReadRetiredPorts(const Connections& cluster) {
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const std::string value,
-                   compute::RegisterClient(nodes).Read(kRetiredPortsKey, kRetiredPortsTimeout));
+                   compute::RegisterClient(nodes).Peek(kRetiredPortsKey, kRetiredPortsTimeout));
   return DecodeRetiredPorts(value);
 }
 

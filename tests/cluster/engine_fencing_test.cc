@@ -1,5 +1,7 @@
 // Who may write: one handle fences another for ever, and only then. A contender that dies half-way
 // costs a writer an epoch, and no more.
+#include <gmock/gmock.h>
+
 #include <algorithm>
 #include <atomic>
 #include <optional>
@@ -8,6 +10,8 @@
 #include "backtrack/live_writer.h"
 #include "compute/host/volume_host.h"
 #include "compute/io/cluster_nodes.h"
+#include "compute/io/grpc_node_calls.h"
+#include "compute/repair/catalog.h"
 #include "tests/cluster/engine_fixture.h"
 #include "tests/unit/node_client.h"
 
@@ -112,6 +116,69 @@ TEST_F(EngineTest, AnAutomaticOpeningKeepsOffWhileTheWriterIsHeard) {
   EXPECT_TRUE(absl::IsUnavailable(second.status())) << second.status();
   EXPECT_TRUE(backtrack::IsLiveWriter(second.status())) << second.status();
   EXPECT_TRUE(Put(*first, 2, "goes on").ok());
+}
+
+class UnconfirmedNameTest : public EngineTest {
+ protected:
+  // Only nodes 1 to 3 run afterwards, and only node 3 of those has the name's last ballot.
+  void LeaveThreeNodesThatDisagree(const std::string& name = "main") {
+    for (const int node : {1, 2}) nodes_.Stop(node);
+    RegisterClient registers(
+        std::make_shared<GrpcNodeCalls>(ConnectNodes(nodes_.topology(), kPatience).value()));
+    ASSERT_TRUE(registers.Decide(NameKey(name), kPatience).ok());
+    for (const int node : {4, 5, 6}) nodes_.Stop(node);
+    for (const int node : {1, 2}) nodes_.Start(node);
+    cluster_ = nodes_.Connect();
+  }
+};
+
+TEST_F(UnconfirmedNameTest, TheFirstWriterNeedsAFourthNode) {
+  Create();
+  LeaveThreeNodesThatDisagree();
+  const absl::Status refused = cluster_->Open("main", {}).status();
+  EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
+  EXPECT_THAT(std::string(refused.message()), testing::HasSubstr("confirm that volume main"));
+  OpenOptions read_only;
+  read_only.read_only = true;
+  EXPECT_NE(OpenTestVolume(*cluster_, read_only), nullptr);
+  nodes_.Start(4);
+  cluster_ = nodes_.Connect();
+  EXPECT_NE(OpenTestVolume(*cluster_), nullptr);
+}
+
+TEST_F(UnconfirmedNameTest, TheCommitsOfItsParentDoNotConfirmAClone) {
+  Create();
+  ASSERT_TRUE(Put(*OpenTestVolume(*cluster_), 1, "inherited").ok());
+  CloneSpec spec;
+  spec.parent = "main";
+  spec.name = "clone";
+  ASSERT_TRUE(cluster_->Clone(spec).ok());
+  LeaveThreeNodesThatDisagree("clone");
+  EXPECT_THAT(std::string(cluster_->Open("clone", {}).status().message()),
+              testing::HasSubstr("confirm that volume clone was created"));
+  EXPECT_THAT(std::string(cluster_->Drop("clone", /*force=*/true).message()),
+              testing::HasSubstr("confirm that volume clone was created"));
+}
+
+TEST_F(UnconfirmedNameTest, AnUnconfirmedDropIsNotReportedAsNotFound) {
+  Create();
+  ASSERT_TRUE(cluster_->Drop("main", /*force=*/true).ok());
+  LeaveThreeNodesThatDisagree();
+  EXPECT_TRUE(absl::IsUnavailable(cluster_->Find("main").status()));
+  nodes_.Start(4);
+  EXPECT_TRUE(absl::IsNotFound(nodes_.Connect()->Find("main").status()));
+}
+
+TEST_F(UnconfirmedNameTest, AWrittenVolumeOpensWithThreeNodes) {
+  Create();
+  auto volume = OpenTestVolume(*cluster_);
+  ASSERT_NE(volume, nullptr);
+  ASSERT_TRUE(Put(*volume, 1, "kept").ok());
+  volume.reset();
+  LeaveThreeNodesThatDisagree();
+  volume = OpenTestVolume(*cluster_);
+  ASSERT_NE(volume, nullptr);
+  EXPECT_EQ(Text(*volume->ReadNewest(PageNo(1)), 4), "kept");
 }
 
 // A contender that got promises from some nodes of the volume's PG and then died.

@@ -377,6 +377,15 @@ TEST_F(Names, RefuseANameThatIsGone) {
   EXPECT_THAT(checker_.failure().value_or(""), HasSubstr("\"(a)\" was decided"));
 }
 
+TEST_F(Names, RefuseAPeekThatMissesADecidedValue) {
+  Ask(1);
+  Find(1, "(a)");
+  Ask(2);
+  const std::string missed;
+  checker_.See(NamePeeked{2, &key_, &missed});
+  EXPECT_THAT(checker_.failure().value_or(""), HasSubstr("\"(a)\" was decided"));
+}
+
 TEST_F(Names, RefuseTwoValuesOfWhichNeitherFollowsTheOther) {
   Ask(1);
   Ask(2);

@@ -368,6 +368,13 @@ struct NameTold {
   const std::string* value = nullptr;
 };
 
+// Its read was aborted, and RegisterClient::Peek then returned this value.
+struct NamePeeked {
+  ProcessId process = 0;
+  const std::string* key = nullptr;
+  const std::string* value = nullptr;
+};
+
 // --- only with --lease; instants are world time
 
 struct TermBegan {
@@ -408,7 +415,7 @@ struct Event
                    FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
                    FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
                    LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused,
-                   SpreadProposed> {
+                   SpreadProposed, NamePeeked> {
   using variant::variant;
 };
 

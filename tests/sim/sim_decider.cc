@@ -144,8 +144,13 @@ bool SimDecider::AppendTo(const std::string& key, ProcessId caller) {
 
 bool SimDecider::Read(const std::string& key, ProcessId caller) {
   machine_.tell(NameAsked{caller, &key});
-  const auto value = compute::RegisterClient(calls_).Read(key, kNameTimeout);
+  compute::RegisterClient registers(calls_);
+  const auto value = registers.Read(key, kNameTimeout);
   if (value.ok()) machine_.tell(NameTold{caller, &key, &*value});
+  if (absl::IsAborted(value.status())) {
+    const auto peeked = registers.Peek(key, kNameTimeout);
+    if (peeked.ok()) machine_.tell(NamePeeked{caller, &key, &*peeked});
+  }
   return value.ok();
 }
 

@@ -24,6 +24,10 @@ class NamesChecker : public Checker {
              "process ", told->process, " finds \"", value, "\" under ", *told->key, ", and \"",
              longest, "\" was decided");
       if (value.size() > longest.size()) longest = value;
+    } else if (const auto* peeked = std::get_if<NamePeeked>(&event)) {
+      const std::string& decided = at_least_[peeked->process];
+      Expect(peeked->value->starts_with(decided), "process ", peeked->process, " peeks at \"",
+             *peeked->value, "\" under ", *peeked->key, ", and \"", decided, "\" was decided");
     }
   }
 

@@ -75,8 +75,7 @@ quorum::Manifest AsNamed(quorum::Manifest volume) {
 
 absl::StatusOr<bool> HasItsName(SimDecider& client, const quorum::Manifest& volume) {
   compute::RegisterClient registers(client.calls());
-  const auto value = registers.Change(compute::NameKey(volume.name), kCatalogTimeout,
-                                      [](const std::string& now) { return now; });
+  const auto value = registers.Decide(compute::NameKey(volume.name), kCatalogTimeout);
   if (!value.ok()) return value.status();
   return *value == NameValueOf(volume);
 }

@@ -25,12 +25,23 @@ class DropsTest : public ::testing::Test {
     }
     for (int n = 1; n <= 6; ++n) nodes_->Create(n, create);
   }
-  void Name(const std::string& name, uint64_t id) {
+  absl::Status TryToName(const std::string& name, uint64_t id) {
     v1::NameValue value;
     value.set_timeline(id);
     value.set_first_pg(id);
     const auto set = [&](const std::string&) { return value.SerializeAsString(); };
-    ASSERT_TRUE(registers_.Change(NameKey(name), kPatience, set).ok());
+    return registers_.Change(NameKey(name), kPatience, set).status();
+  }
+  void Name(const std::string& name, uint64_t id) { ASSERT_TRUE(TryToName(name, id).ok()); }
+  // The other nodes hang between the two rounds of the change's ballot.
+  void AcceptOnlyAt(const std::set<int>& accepting, const std::function<absl::Status()>& change) {
+    std::set<int> others = {1, 2, 3, 4, 5, 6};
+    for (const int n : accepting) others.erase(n);
+    nodes_->before_vote = [&](const NodeId&, const BallotAsk& ask) {
+      if (ask.value.has_value()) nodes_->Hang(others);
+    };
+    EXPECT_TRUE(absl::IsUnavailable(change()));
+    nodes_->before_vote = nullptr;
   }
   void Create(uint64_t id) {
     Store(id);
@@ -111,6 +122,36 @@ TEST_F(DropsTest, ATombstoneOnAMinorityDeletesNothing) {
   nodes_->Hang({1});
   EXPECT_TRUE(absl::IsAborted(ConfirmDrop(registers_, TimelineId(1))));
   EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, ADropRecordOnAMinorityDeletesNothing) {
+  Store(1);
+  AcceptOnlyAt({1, 2}, [&] { return RecordDrop(registers_, TimelineId(1), "", kPatience); });
+  nodes_->Hang({4, 5, 6});
+  EXPECT_TRUE(absl::IsUnavailable(ConfirmDrop(registers_, TimelineId(1))));
+  nodes_->Hang({1, 2});
+  Name("v1", 1);
+  EXPECT_EQ(registers_.Read(DropKey(TimelineId(1)), kPatience).value(), "")
+      << "as its creator does";
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, ANameOnAMinorityIsNotConfirmed) {
+  AcceptOnlyAt({1, 2}, [&] { return TryToName("v1", 1); });
+  nodes_->Hang({4, 5, 6});
+  EXPECT_NE(registers_.Peek(NameKey("v1"), kPatience).value(), "");
+  EXPECT_TRUE(absl::IsUnavailable(ConfirmName(registers_, "v1", TimelineId(1))));
+  nodes_->Hang({1, 2});
+  Name("v1", 2);
+  EXPECT_TRUE(absl::IsNotFound(ConfirmName(registers_, "v1", TimelineId(1))));
+}
+
+TEST_F(DropsTest, ANameOnThreeSeatsIsConfirmedAndStays) {
+  AcceptOnlyAt({1, 2, 3}, [&] { return TryToName("v1", 1); });
+  nodes_->Hang({4, 5, 6});
+  EXPECT_EQ(ConfirmName(registers_, "v1", TimelineId(1)), absl::OkStatus());
+  nodes_->Hang({1, 2});
+  EXPECT_EQ(ConfirmName(registers_, "v1", TimelineId(1)), absl::OkStatus());
 }
 
 TEST_F(DropsTest, AnOrphanStaysUntilSomebodyDropsIt) {

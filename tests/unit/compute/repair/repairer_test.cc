@@ -23,7 +23,7 @@ class RepairerTest : public ::testing::Test {
     return registers_.Change(key, kTimeout, [&](const std::string&) { return value; }).status();
   }
   std::string Get(const std::string& key) {
-    return registers_.Read(key, kTimeout).value_or("(unavailable)");
+    return registers_.Peek(key, kTimeout).value_or("(unavailable)");
   }
   // By a new process.
   void Settle() {

@@ -29,7 +29,7 @@ class SeatsTest : public ::testing::Test {
     ASSERT_EQ(RegisterClient(nodes_).Change(key, kTimeout, change).status(), absl::OkStatus());
   }
   std::string Get(const std::string& key) {
-    return RegisterClient(nodes_).Read(key, kTimeout).value_or("(unavailable)");
+    return RegisterClient(nodes_).Peek(key, kTimeout).value_or("(unavailable)");
   }
   void Settle() {
     for (int turn = 0; turn < 10; ++turn) {
