@@ -105,7 +105,7 @@ class MixedBuilds(ClusterTest):
         if pathlib.Path(f"/usr/lib/postgresql/{major}/bin/postgres").exists():
             self.hexad("postgres")  # this machine has kept that version
         else:
-            self.assertRegex(self.hexad("postgres", code=FAILED), rf"(?s)postgresql-{major}.*docs/guides/upgrades.md")
+            self.assertRegex(self.hexad("postgres", code=FAILED), rf"(?s)postgresql-{major}.*docs/guides/engines.md")
         self.switch_to(OTHER)
         self.hexad("postgres")
 
