@@ -108,14 +108,18 @@ TEST_F(FillFromAWrongSource, MembersWithAHigherFloorContradictAndReplaceIt) {
 
 TEST_F(FillFromAWrongSource, ACopyThatAdvancedAfterAStallSurvivesAnOutage) {
   ASSERT_NO_FATAL_FAILURE(RunUntilOnlyTheWrongSourceHasTheFloor());
+  const auto run_for = [&](Duration time) {
+    const Instant end = joining().now + time;
+    return RunUntil([&] { return joining().now > end; }, 20'000);
+  };
+  ASSERT_TRUE(run_for(Duration::Seconds(2)));  // only a new survey shows the higher floors
   bool is_at_last_page = false;
   forge_ = [&](int, quorum::FillPart& part) {
     for (const auto& filled : part.versions) is_at_last_page |= filled.page == PageNo(kPages - 1);
   };
   ASSERT_TRUE(RunUntil([&] { return is_at_last_page; }));
   away_ = {0, 1, 2, 3, 4, 5};
-  const Instant back = joining().now + Duration::Seconds(30);
-  ASSERT_TRUE(RunUntil([&] { return joining().now > back; }, 20'000));
+  ASSERT_TRUE(run_for(Duration::Seconds(30)));
   away_.clear();
   ASSERT_TRUE(CatchUp());
   CountBoth();
