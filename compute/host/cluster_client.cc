@@ -221,7 +221,8 @@ absl::StatusOr<VolumeEntry> ClusterClient::Find(const std::string& name) {
   auto entry = DecodeName(name, *value);
   if (!entry.ok()) return entry.status();
   if (entry->has_value()) return **std::move(entry);
-  if (is_unconfirmed) {  // after NOT_FOUND, callers delete what belongs to the volume
+  // After NOT_FOUND, callers delete what belongs to the volume. The role `reader` cannot do that.
+  if (is_unconfirmed && calls_->may_propose()) {
     return absl::UnavailableError(absl::StrCat("too few nodes respond to confirm that volume ",
                                                name, " was dropped; start the others"));
   }

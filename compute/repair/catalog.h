@@ -57,7 +57,7 @@ absl::Status DropName(RegisterClient& registers, const std::string& name, Timeli
 // `change` may run more than once. NOT_FOUND if the name no longer points to `timeline`.
 absl::Status ChangePolicy(RegisterClient& registers, const std::string& name, TimelineId timeline,
                           absl::FunctionRef<void(VolumePolicy&)> change);
-// OK if `name` points to the timeline and no ballot can discard that. Otherwise NOT_FOUND.
+// NOT_FOUND unless `name` points to the timeline; UNAVAILABLE if a ballot could still change that.
 absl::Status ConfirmName(RegisterClient& registers, const std::string& name, TimelineId timeline);
 // OK if the timeline is dropped for good, so that its data may be deleted. Otherwise ABORTED.
 absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline);

@@ -148,11 +148,13 @@ TEST_F(UnconfirmedNameTest, TheFirstWriterNeedsAFourthNode) {
 
 TEST_F(UnconfirmedNameTest, TheCommitsOfItsParentDoNotConfirmAClone) {
   Create();
+  for (const int node : {5, 6}) nodes_.Stop(node);  // so that nodes 1 to 3 all get the clone
   ASSERT_TRUE(Put(*OpenTestVolume(*cluster_), 1, "inherited").ok());
   CloneSpec spec;
   spec.parent = "main";
   spec.name = "clone";
   ASSERT_TRUE(cluster_->Clone(spec).ok());
+  for (const int node : {5, 6}) nodes_.Start(node);
   LeaveThreeNodesThatDisagree("clone");
   EXPECT_THAT(std::string(cluster_->Open("clone", {}).status().message()),
               testing::HasSubstr("confirm that volume clone was created"));

@@ -261,6 +261,16 @@ TEST_F(TlsTest, AReaderReadsAndChangesNothing) {
   EXPECT_TRUE(compute::Put(*volume, 1, "still the writer").ok());
 }
 
+TEST_F(TlsTest, AReaderSeesADropThatTwoOfFourNodesMissed) {
+  CreateAsWriter();
+  for (const int away : {5, 6}) cluster->Stop(away);
+  ASSERT_TRUE(ConnectWith(DirectoryOf(Role::kCompute)).value()->Drop("v", /*force=*/true).ok());
+  for (const int away : {1, 2}) cluster->Stop(away);
+  for (const int back : {5, 6}) cluster->Start(back);
+  const absl::Status found = ConnectWith(DirectoryOf(Role::kReader)).value()->Find("v").status();
+  EXPECT_TRUE(absl::IsNotFound(found)) << found;
+}
+
 TEST_F(TlsTest, NodesListTheAnnouncementsOfWritersButNotOfReaders) {
   const auto is_listed_after = [&](Role role) {
     v1::Caller caller;
