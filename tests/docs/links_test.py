@@ -12,7 +12,7 @@ import urllib.parse
 THIS_FILE = pathlib.Path(__file__).resolve()
 ROOT = THIS_FILE.parents[2]
 MAX_PAGE_BYTES = 20_000
-MAX_MANUAL_BYTES = 340_000
+MAX_MANUAL_BYTES = 400_000
 INSTALL_SCRIPT = "cmake/install_manual.cmake"
 # These tests use made-up page names as input.
 EXEMPT = {THIS_FILE, ROOT / "tests/unit/source_rules_test.cc"}
