@@ -4,6 +4,7 @@
 # Most of a test's compilation goes to GoogleTest's headers and templates. So with HEXAD_TOGETHER up to sixteen
 # tests of a folder are compiled as one source into one program. Their names in bin/ are links to it, and it
 # runs the tests of the name that it was called by (tests/together_main.cc).
+include(HexadGroups)
 
 # The order of `ctest -j3`. The simulator takes one place, and what the others leave of the processors. Fast tests
 # come first in the other two. A test of real processes takes both, unless it is one of a pair.
@@ -17,6 +18,10 @@ set(hexad_when_idle chrt --idle 0)
 function(hexad_python_test name script)
   cmake_path(ABSOLUTE_PATH script)
   add_test(NAME ${name} COMMAND env PYTHONPATH=${PROJECT_SOURCE_DIR}/tests /usr/bin/python3 ${script} ${ARGN})
+  hexad_test_source(${name} ${script})
+  if(ARGN MATCHES TARGET_FILE)
+    hexad_test_runs(${name} runtime)
+  endif()
 endfunction()
 
 # hexad_runs_alone(TEST...)
@@ -60,6 +65,9 @@ function(hexad_exhaustive_cases test)
            COMMAND ${hexad_when_idle} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target} --gtest_filter=${cases})
   set_tests_properties(${test}.exhaustive PROPERTIES TIMEOUT ${timeout} ENVIRONMENT "${environment}" ${hexad_turn_sim}
                                                      LABELS slow FAIL_REGULAR_EXPRESSION "PASSED  . 0 tests")
+  get_test_property(${test} HEXAD_SOURCE source)
+  hexad_test_source(${test}.exhaustive ${PROJECT_SOURCE_DIR}/${source})
+  hexad_test_runs(${test}.exhaustive ${target})
 endfunction()
 
 # hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ... FIRST ...): every *_test.cc of this folder and below. Those with one
@@ -97,6 +105,7 @@ function(hexad_tests)
              WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
     set_tests_properties(${folder}.${stem} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
                                                       ${hexad_turn_${ARG_LABELS}})
+    hexad_test_source(${folder}.${stem} ${source})
     if(ARG_LABELS STREQUAL cluster)
       hexad_runs_alone(${folder}.${stem})
     endif()

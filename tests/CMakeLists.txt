@@ -19,3 +19,4 @@ foreach(folder unit paper contract objectstore sim cluster release fuzz compat c
     add_subdirectory(${folder})
   endif()
 endforeach()
+cmake_language(DEFER DIRECTORY ${PROJECT_SOURCE_DIR} CALL hexad_check_groups .)

@@ -8,6 +8,7 @@ hexad_runs_alone(bench.floor_file)
 
 add_test(NAME bench.cost COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cost $<TARGET_FILE_DIR:hexad-storage-node>)
 set_tests_properties(bench.cost PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+hexad_test_runs(bench.cost runtime)
 hexad_runs_alone(bench.cost)
 
 hexad_run_in(slow bench.floor_file bench.cost)

@@ -67,6 +67,7 @@ set_tests_properties(cluster.standby_test PROPERTIES TIMEOUT ${standby_hour})
 add_test(NAME cluster.demo_sql
          COMMAND ${PROJECT_SOURCE_DIR}/cluster-scripts/demo-sql ${CMAKE_CURRENT_BINARY_DIR}/demo-sql.tmp)
 set_tests_properties(cluster.demo_sql PROPERTIES TIMEOUT 300)
+hexad_test_runs(cluster.demo_sql runtime)
 hexad_runs_alone(cluster.demo_sql)
 
 # HEXAD_ENGINE_KILLS may be high.
@@ -103,6 +104,7 @@ foreach(group backup chaos cli dynamodb healing jobs mirror monitoring mounts se
     hexad_runs_in_pairs(${side} cluster.${group}.${stem})
   endforeach()
 endforeach()
+hexad_test_runs(cluster.upgrades.levels_test previous_release next_release)
 # The TLS handshakes of their dozens of processes need both cores.
 hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test)
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
@@ -118,7 +120,7 @@ hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test cluster
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(first cluster.mirror.switch_test cluster.dynamodb.api_test)
-# CI has no time for these. It has other tests of the same features.
+# CI runs these last, as far as its time allows. Shorter tests cover the same features.
 set(slow_tests
     cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
     engines_test file_errors_test operations_test partial_start_test quorum_loss_test refused_folder_test

@@ -31,9 +31,11 @@ foreach(test crash failure)
   add_test(NAME contract.ordinary_log_${test} COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/contract_rocksdb_${test}_test)
   set_tests_properties(contract.ordinary_log_${test} PROPERTIES LABELS fast ${hexad_turn_fast} ENVIRONMENT
                        "HEXAD_ORDINARY_LOG=1;LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp")
+  hexad_test_runs(contract.ordinary_log_${test} contract_rocksdb_${test}_test)
 endforeach()
 add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
 set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT ${power_cut_timeout} ENVIRONMENT HEXAD_ORDINARY_LOG=1)
+hexad_test_runs(contract.ordinary_log_power_cut contract_power_cut)
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
 
 hexad_exhaustive_cases(contract.wal_file_test WalFileTest.RandomRunsEqualTheTwin)

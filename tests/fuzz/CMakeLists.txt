@@ -61,6 +61,7 @@ foreach(source ${sources})
            COMMAND ${stem} ${seeds} -seed=${random_seed} -max_total_time=${seconds}
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
   set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT ${timeout})
+  hexad_test_runs(fuzz.${stem} ${stem})
 endforeach()
 # Their library is the whole launcher, or the command line.
 target_sources(bundle_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/hosts/bundle.cc ${PROJECT_SOURCE_DIR}/launcher/hosts/tar.cc)

@@ -34,10 +34,14 @@ else()
 endif()
 
 # hexad_sim_test(NAME LABEL OPTION...): a run of hexad-sim at idle priority. LABEL is a step of cluster-scripts/test.
+# The first option selects the group: tests/groups.txt lists --heal as sim/heal.
 math(EXPR patience "3600 * ${HEXAD_PATIENCE}")
 function(hexad_sim_test name label)
   add_test(NAME sim.${name} COMMAND ${hexad_when_idle} $<TARGET_FILE:hexad-sim> ${ARGN})
   set_tests_properties(sim.${name} PROPERTIES LABELS "sim;${label}" TIMEOUT ${patience} ${hexad_turn_sim})
+  string(REPLACE -- "" workload ${ARGV2})
+  hexad_test_source(sim.${name} ${workload})
+  hexad_test_runs(sim.${name} hexad-sim)
 endfunction()
 
 if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
@@ -124,7 +128,7 @@ else()
   hexad_sim_test(wrong_source_while_low_disks_raise_their_floors second --repair --baseline --seed 247 --quiet)
   hexad_sim_test(seeds second --seeds 1..$<IF:${long},100,25> --twice)
   hexad_sim_test(sweep slow --sweep --seed 1 --points $<IF:${long},3000,600>)
-  hexad_sim_test(probes probes --campaign standard)
+  hexad_sim_test(probes "slow;probes" --campaign standard)
 endif()
 
 if(HEXAD_BUGS)

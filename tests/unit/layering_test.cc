@@ -28,11 +28,12 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-// A line of layers.txt: a folder or file, its ring, and the folders whose headers it may include besides its
-// own. The longest line that is part of a file's path holds for it.
+// A line of layers.txt: a folder or file, its ring, its group of tests, and the folders whose
+// headers it may include besides its own. The longest line that is part of a file's path holds for it.
 struct Row {
   std::string folder;
   int ring = 0;
+  std::string group;
   std::vector<std::string> may_include;
 };
 
@@ -42,7 +43,7 @@ std::vector<Row> RowsOf(std::istream& lines) {
     if (line.empty() || line.front() == '#') continue;
     std::istringstream words(line);
     Row row;
-    words >> row.folder >> row.ring;
+    words >> row.folder >> row.ring >> row.group;
     for (std::string folder; words >> folder;) row.may_include.push_back(folder);
     rows.push_back(std::move(row));
   }
@@ -218,7 +219,7 @@ TEST(LayeringCheckers, CatchAPlantedInclude) {
 }
 
 TEST(LayeringCheckers, CatchAPlantedCircle) {
-  std::istringstream lines("# comment\na 0\nb 0 a c\nc 1 a b\n");
+  std::istringstream lines("# comment\na 0 sql\nb 0 sql a c\nc 1 sql a b\n");
   EXPECT_THAT(Circles(RowsOf(lines)), ElementsAre("b includes c"));
 }
 

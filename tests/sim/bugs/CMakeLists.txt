@@ -22,12 +22,19 @@ target_compile_options(hexad_replaceable_cores PRIVATE -fPIC -O1 -g0)
 
 file(GLOB bugs CONFIGURE_DEPENDS *.bug)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bugs})
-add_custom_target(sim_bugs DEPENDS hexad-sim bug_bank)
+list(TRANSFORM hexad_groups APPEND _bugs OUTPUT_VARIABLE bugs_of_groups)
+add_custom_target(sim_bugs DEPENDS ${bugs_of_groups})
 foreach(bug ${bugs})
   get_filename_component(name ${bug} NAME_WE)
   file(STRINGS ${bug} files REGEX "^--- file ")
   list(TRANSFORM files REPLACE "^--- file " "")
   list(REMOVE_DUPLICATES files)
+  # Its test belongs to the group of the first file that it changes. 77: it was not built, and counts as skipped.
+  add_test(NAME bug.${name} COMMAND bug_bank ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${name})
+  set_tests_properties(bug.${name} PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77)
+  list(GET files 0 first_file)
+  hexad_test_source(bug.${name} ${PROJECT_SOURCE_DIR}/${first_file})
+  hexad_test_runs(bug.${name} bug_bank hexad-sim-bug-${name})
   set(copies)
   foreach(file ${files})
     set(copy ${CMAKE_CURRENT_BINARY_DIR}/${name}/${file})
@@ -54,7 +61,7 @@ foreach(bug ${bugs})
                                                         ${test_libraries} GTest::gtest_main)
     # A library may have the file in one object with others: the first definition counts.
     target_link_options(hexad-sim-bug-${name} PRIVATE LINKER:--allow-multiple-definition)
-    add_dependencies(sim_bugs hexad-sim-bug-${name} unit_${test})
+    hexad_test_runs(bug.${name} unit_${test})
     continue()
   endif()
   add_library(bug-${name} OBJECT EXCLUDE_FROM_ALL ${copies})
@@ -64,7 +71,7 @@ foreach(bug ${bugs})
                  $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_replaceable_cores>)
   target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_replication CLI11::CLI11)
   target_link_options(hexad-sim-bug-${name} PRIVATE -s LINKER:--allow-multiple-definition)
-  add_dependencies(sim_bugs hexad-sim-bug-${name})
+  hexad_test_runs(bug.${name} hexad-sim)
 endforeach()
 
 # Every bug's text is where it was: no program is built for that.
@@ -73,7 +80,4 @@ add_test(NAME sim.bug_texts
                  -P ${CMAKE_CURRENT_SOURCE_DIR}/plant.cmake)
 set_tests_properties(sim.bug_texts PROPERTIES LABELS fast)
 
-# 77: they were not built; it says so and counts as skipped.
-add_test(NAME sim.bug_bank COMMAND bug_bank ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 file(CREATE_LINK ../../bin/hexad-sim ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/hexad-sim SYMBOLIC) # without a bug
-set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77)
