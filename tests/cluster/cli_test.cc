@@ -27,23 +27,15 @@ constexpr int kUsage = 2;
 constexpr int kRefused = 3;
 constexpr control::Millis kEventTimeout{60'000};  // only a hang reaches it
 
-// One cluster for all tests of the suite; each begins with everything up.
 class Cli : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
-  static void TearDownTestSuite() { cluster_.reset(); }
+  void SetUp() override { cluster_->AwaitWhole(); }
 
-  void SetUp() override {
-    const Outcome up = Run({"up"});
-    ASSERT_EQ(up.exit_code, 0) << up.Said();
-    AllBecomeUp();
-  }
-
-  static Outcome Run(std::vector<std::string> arguments, double deadline_seconds = 60) {
+  Outcome Run(std::vector<std::string> arguments, double deadline_seconds = 60) {
     return cluster_->Run(std::move(arguments), deadline_seconds);
   }
-  static nlohmann::json Status() { return Run({"status", "--json"}).Json(); }
-  static std::string StateOf(const std::string& node) {
+  nlohmann::json Status() { return Run({"status", "--json"}).Json(); }
+  std::string StateOf(const std::string& node) {
     const nlohmann::json status = Status();
     for (const auto& one : status.at("nodes")) {
       if (one.at("id") == node) return one.at("state");
@@ -51,26 +43,26 @@ class Cli : public testing::Test {
     return "?";
   }
   // What a verb brought back serves, but a disk under load may keep it from answering for a while.
-  static absl::Status BecomesUp(const std::string& node) {
+  absl::Status BecomesUp(const std::string& node) {
     return control::WaitUntil({node + " to be up", kEventTimeout, ""},
                               [&]() -> absl::StatusOr<bool> { return StateOf(node) == "up"; });
   }
-  static void AllBecomeUp() {
+  void AllBecomeUp() {
     for (const char* node : {"n1", "n2", "n3", "n4", "n5", "n6"}) {
       ASSERT_TRUE(BecomesUp(node).ok()) << node;
     }
   }
-  static absl::Status AllAreWell() {
+  absl::Status AllAreWell() {
     return control::WaitUntil(
         {"doctor to find nothing", kEventTimeout, ""},
-        []() -> absl::StatusOr<bool> { return Run({"doctor"}).exit_code == 0; });
+        [&]() -> absl::StatusOr<bool> { return Run({"doctor"}).exit_code == 0; });
   }
   // Unlike StateOf, this does not depend on how quickly the node responds.
-  static bool IsRunning(const std::string& node) {
+  bool IsRunning(const std::string& node) {
     return cluster_->launcher().StateOf(node) == launcher::ProcessState::kUp;
   }
-  static nlohmann::json MainVolume() { return Run({"volume", "show", "main", "--json"}).Json(); }
-  static nlohmann::json SegmentOn(const std::string& node) {
+  nlohmann::json MainVolume() { return Run({"volume", "show", "main", "--json"}).Json(); }
+  nlohmann::json SegmentOn(const std::string& node) {
     const nlohmann::json volume = MainVolume();
     for (const auto& one : volume.at("pgs").at(0).at("segments")) {
       if (one.at("node") == node) return one;
@@ -79,7 +71,7 @@ class Cli : public testing::Test {
   }
   // The compute samples its volumes periodically, and only then notices that a node left. It
   // publishes a sample only for a second with commits.
-  static absl::Status CommitUntilSampled(const std::string& statement) {
+  absl::Status CommitUntilSampled(const std::string& statement) {
     const uint64_t vdl = MainVolume().at("vdl");
     v1::RecentCommitsRequest ask;
     ask.set_volume("main");
@@ -92,25 +84,21 @@ class Cli : public testing::Test {
       return !recent->seconds().empty() && recent->seconds().rbegin()->vdl() > vdl;
     });
   }
-  static pid_t PidOf(const std::string& process) {
+  pid_t PidOf(const std::string& process) {
     const auto identity = cluster_->launcher().dir().Remembered(process);
     return identity ? identity->pid : 0;
   }
-  static std::string Scratch(const std::string& name) {
-    return cluster_->folder().root() + "/" + name;
-  }
-  static Outcome BenchWrite(std::vector<std::string> more = {}) {
+  std::string Scratch(const std::string& name) { return cluster_->folder().root() + "/" + name; }
+  Outcome BenchWrite(std::vector<std::string> more = {}) {
     std::vector<std::string> arguments = {"bench", "write", "--seconds", "1", "--pages", "64"};
     arguments.insert(arguments.end(), more.begin(), more.end());
     return Run(arguments);
   }
 
-  static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
 };
-std::unique_ptr<ScratchCluster> Cli::cluster_;
 
 TEST_F(Cli, StatusJsonHasTheFieldsThatProgramsWereTold) {
-  cluster_->AwaitWhole();
   const nlohmann::json status = Status();
   ASSERT_EQ(status.at("nodes").size(), 6u);
   for (const char* field : {"id", "az", "address", "pid", "state", "incarnation"}) {
@@ -139,7 +127,6 @@ TEST_F(Cli, StatusJsonHasTheFieldsThatProgramsWereTold) {
 }
 
 TEST_F(Cli, StatusForPeopleHasNoColourWhenPiped) {
-  cluster_->AwaitWhole();
   const Outcome status = Run({"status"});
   EXPECT_EQ(status.exit_code, 0);
   EXPECT_THAT(status.out, Not(HasSubstr("\033")));
@@ -231,7 +218,7 @@ TEST_F(Cli, BenchRefusesWhatMakesNoSense) {
 // What a live view draws: who acknowledged the newest commits when, each second, each repair.
 TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   ASSERT_EQ(Run({"sql", "-c", "create table filled (a int)"}).exit_code, 0);
-  ASSERT_TRUE(control::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [] {
+  ASSERT_TRUE(control::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [&] {
                 return SegmentOn("n3").at("lag_records") == 0;
               }).ok());
   const std::string insert = "insert into filled values (1)";
@@ -308,7 +295,7 @@ TEST_F(Cli, ANodeThatEndsByItselfIsToldFromOneThatWasKilled) {
   ASSERT_EQ(kill(PidOf("n5"), SIGKILL), 0);
   const absl::Status down =
       control::WaitUntil({"n5 to end", kEventTimeout, ""},
-                         []() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
+                         [&]() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
   ASSERT_TRUE(down.ok()) << down;
   EXPECT_THAT(Run({"doctor"}).out, HasSubstr("n5 exited unexpectedly"));
   EXPECT_EQ(Run({"up"}).exit_code, 0) << "a half-started cluster is healed";
@@ -450,7 +437,7 @@ TEST_F(Cli, ANodeThatChangedHandsIsNeverSignalled) {
 TEST_F(Cli, ANewWriterFencesTheComputeForEver) {
   ASSERT_EQ(BenchWrite({"--volume", "main", "--force"}).exit_code, 0);
   const absl::Status fenced = control::WaitUntil(
-      {"the compute to learn that it is fenced", kEventTimeout, ""}, []() -> absl::StatusOr<bool> {
+      {"the compute to learn that it is fenced", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         return Run({"doctor"}).out.find("fenced") != std::string::npos;
       });
   EXPECT_TRUE(fenced.ok()) << fenced;

@@ -45,20 +45,17 @@ void ExpectInterrupted(const Outcome& ended) {
 
 class Commands : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
-  static void TearDownTestSuite() { cluster_.reset(); }
+  void SetUp() override { cluster_->AwaitWhole(); }
 
-  static Outcome Run(std::vector<std::string> arguments) {
-    return cluster_->Run(std::move(arguments));
-  }
-  static Outcome Sql(const std::string& text) { return Run({"sql", "--json", "-c", text}); }
+  Outcome Run(std::vector<std::string> arguments) { return cluster_->Run(std::move(arguments)); }
+  Outcome Sql(const std::string& text) { return Run({"sql", "--json", "-c", text}); }
   static void Await(const std::string& what, const std::function<bool()>& done) {
     const absl::Status waited = control::WaitUntil({what, control::Millis(60'000), ""}, done);
     EXPECT_TRUE(waited.ok()) << waited;
   }
   // Runs a command and calls `action` with its pid once it is blocked.
-  static Outcome RunAndThen(const std::vector<std::string>& arguments,
-                            const std::function<void(pid_t)>& action) {
+  Outcome RunAndThen(const std::vector<std::string>& arguments,
+                     const std::function<void(pid_t)>& action) {
     const std::string pid_file = cluster_->folder().Write("pid", "");
     std::vector<std::string> argv = {
         "/bin/sh",           "-c",    R"(echo $$ >"$0" && exec "$@")", pid_file,
@@ -76,8 +73,8 @@ class Commands : public testing::Test {
   }
   // Calls `action` while the server runs a query that outlasts the test. The query creates the
   // table `marker` to show that it has started.
-  static Outcome RunEndlessSqlAndThen(const std::string& marker,
-                                      const std::function<void(pid_t)>& action) {
+  Outcome RunEndlessSqlAndThen(const std::string& marker,
+                               const std::function<void(pid_t)>& action) {
     const std::string script =
         absl::StrCat("begin; create table ", marker, "(a int); commit; select pg_sleep(3600)");
     return RunAndThen({"sql", "-c", script}, [&](pid_t pid) {
@@ -86,7 +83,7 @@ class Commands : public testing::Test {
     });
   }
 
-  inline static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
 };
 
 TEST_F(Commands, ATimeThatWasPrintedLeadsBackToItsCommit) {
@@ -170,7 +167,7 @@ TEST_F(Commands, VerifyTellsWhatABacktrackUndidFromWhatIsThere) {
 
 // The parent's empty epoch starts at an LSN between those of the clone's two epochs.
 TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
-  const auto write_and_backtrack = [](const std::string& volume) {
+  const auto write_and_backtrack = [&](const std::string& volume) {
     const std::string create = absl::StrCat("create table ", volume, "(a int)");
     ASSERT_EQ(Run({"sql", volume, "-c", create}).exit_code, 0);
     const std::string lsn = Run({"history", volume, "--json"}).Json().at("vdl").dump();
@@ -209,7 +206,7 @@ TEST_F(Commands, AnAckLogWithoutAnMtrProvesNothing) {
 
 TEST_F(Commands, SqlExplainsThatItsServerDied) {
   const Outcome sql = RunEndlessSqlAndThen(
-      "killed", [](pid_t) { EXPECT_EQ(Run({"kill", "compute"}).exit_code, 0); });
+      "killed", [&](pid_t) { EXPECT_EQ(Run({"kill", "compute"}).exit_code, 0); });
   EXPECT_EQ(sql.exit_code, kFailed) << sql.Said();
   EXPECT_THAT(sql.err, StartsWith("hexad: the connection to the SQL endpoint failed"));
   EXPECT_THAT(sql.err, HasSubstr("may or may not have committed\n  why:  "));
@@ -219,7 +216,7 @@ TEST_F(Commands, SqlExplainsThatItsServerDied) {
 
 // A paused server never responds to the cancel request, so only the forced exit ends the command.
 TEST_F(Commands, CtrlCEndsACommandThatIsStuckInACall) {
-  ExpectInterrupted(RunEndlessSqlAndThen("paused", [](pid_t pid) {
+  ExpectInterrupted(RunEndlessSqlAndThen("paused", [&](pid_t pid) {
     EXPECT_EQ(Run({"pause", "compute"}).exit_code, 0);
     PressCtrlC(pid);
   }));

@@ -20,25 +20,15 @@ using testing::Not;
 
 constexpr int kFailed = 1;
 
-// One cluster for all tests of the suite, in a folder whose name a shell would take apart.
+// A cluster in a folder whose name a shell would take apart.
 class Folders : public testing::Test {
  protected:
-  static void SetUpTestSuite() {
-    scratch_ = std::make_unique<ScratchFolder>();
-    folder_ = scratch_->root() + "/it's a project/.hexad";
-    fs::create_directories(fs::path(folder_).parent_path());
-    guardian_ = std::make_unique<Guardian>(scratch_->root(), folder_);
-  }
-  static void TearDownTestSuite() {
-    Hexad({"down", "--wipe", "--dir", folder_});
-    guardian_.reset();
-    scratch_.reset();
-  }
-
   void SetUp() override {
+    fs::create_directories(fs::path(folder_).parent_path());
     const Outcome up = In(folder_, {"up"});
     ASSERT_EQ(up.exit_code, 0) << up.Said();
   }
+  void TearDown() override { In(folder_, {"down", "--wipe"}); }
 
   static Outcome In(const std::string& folder, std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), {"--dir", folder});
@@ -49,7 +39,7 @@ class Folders : public testing::Test {
     return static_cast<size_t>(std::ranges::count_if(
         status.at("nodes"), [](const nlohmann::json& node) { return node.at("state") == "up"; }));
   }
-  static std::string Beside(const std::string& name) {
+  std::string Beside(const std::string& name) const {
     return fs::path(folder_).parent_path() / name;
   }
   // A running node may delete a file during the copy.
@@ -63,9 +53,9 @@ class Folders : public testing::Test {
     EXPECT_TRUE(copied.ok()) << error.message();
   }
 
-  inline static std::unique_ptr<ScratchFolder> scratch_;
-  inline static std::unique_ptr<Guardian> guardian_;
-  inline static std::string folder_;
+  const ScratchFolder scratch_;
+  const std::string folder_ = scratch_.root() + "/it's a project/.hexad";
+  const Guardian guardian_{scratch_.root(), folder_};
 };
 
 TEST_F(Folders, SuggestedCommandsCanBePasted) {
@@ -97,7 +87,6 @@ TEST_F(Folders, CommandsOnACopyNeverTouchTheOriginal) {
   EXPECT_FALSE(fs::exists(copy));
   EXPECT_EQ(UpIn(folder_), 6u);
   EXPECT_THAT(In(folder_, {"sql", "select a from t"}).out, Not(HasSubstr("99")));
-  ASSERT_EQ(In(folder_, {"sql", "drop table t"}).exit_code, 0);
 }
 
 TEST_F(Folders, ACopyRunsBesideItsOriginal) {
@@ -114,7 +103,6 @@ TEST_F(Folders, ACopyRunsBesideItsOriginal) {
   EXPECT_THAT(In(folder_, {"sql", "select a from t"}).out, Not(HasSubstr("99")));
   EXPECT_EQ(In(copy, {"down", "--wipe"}).exit_code, 0);
   EXPECT_EQ(UpIn(folder_), 6u);
-  ASSERT_EQ(In(folder_, {"sql", "drop table t"}).exit_code, 0);
 }
 
 // A backup is put in the place of a folder that is still in use.
@@ -128,7 +116,6 @@ TEST_F(Folders, ProcessesStayWithTheFolderThatTheyWorkIn) {
   EXPECT_EQ(UpIn(old), 6u);
   EXPECT_EQ(In(old, {"down"}).exit_code, 0);
   EXPECT_EQ(UpIn(old), 0u);
-  fs::rename(old, folder_);
 }
 
 TEST_F(Folders, WhatDoctorSeesDownStopsAlsoWithoutItsNotes) {

@@ -7,7 +7,6 @@
 
 #include <memory>
 
-#include "absl/strings/ascii.h"
 #include "control/base/wait.h"
 #include "launcher/fault_journal.h"
 #include "tests/cluster/background_load.h"
@@ -24,6 +23,7 @@ using testing::HasSubstr;
 constexpr int kUsage = 2;
 constexpr int kRefused = 3;
 constexpr uint64_t kManyMtrs = 2000;
+constexpr char kVolume[] = "load";
 
 launcher::ClusterRequest WithFaults() {
   launcher::ClusterRequest request;
@@ -31,40 +31,27 @@ launcher::ClusterRequest WithFaults() {
   return request;
 }
 
-// One test cluster for all tests of the suite; each begins healed, with a volume of its own that
-// this process writes to over bench's links.
+// A healthy test cluster, with a volume that this process writes to over bench's links.
 class Links : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(WithFaults()); }
-  static void TearDownTestSuite() { cluster_.reset(); }
-
-  void SetUp() override {
-    Do({"heal"});
-    Open(Duration::Seconds(60));
-  }
+  void SetUp() override { Open(Duration::Seconds(60)); }
   void Open(Duration commit_timeout) {
     compute::OpenOptions options;
     options.commit_timeout = commit_timeout;
     volume_.reset();
-    volume_ = std::make_unique<OpenedVolume>(*cluster_, Name(), options, launcher::kBench);
+    volume_ = std::make_unique<OpenedVolume>(*cluster_, kVolume, options, launcher::kBench);
     ASSERT_TRUE(volume_->ok());
-  }
-  void TearDown() override {
-    volume_.reset();
-    Do({"heal"});
+    cluster_->AwaitWhole();
   }
 
-  static std::string Name() {
-    return absl::AsciiStrToLower(testing::UnitTest::GetInstance()->current_test_info()->name());
-  }
-  static std::string AckLog() { return cluster_->folder().root() + "/" + Name() + ".acks"; }
-  static void Do(const std::vector<std::string>& verb) {
+  std::string AckLog() { return cluster_->folder().root() + "/acks"; }
+  void Do(const std::vector<std::string>& verb) {
     const Outcome outcome = cluster_->Run(verb);
     EXPECT_EQ(outcome.exit_code, 0) << outcome.Said();
   }
   // Every acknowledged MTR is there, and all six segments are equal.
-  static void Prove(uint64_t acked) {
-    const Outcome verify = cluster_->Run({"verify", Name(), "--ack-log", AckLog(), "--json"}, 90);
+  void Prove(uint64_t acked) {
+    const Outcome verify = cluster_->Run({"verify", kVolume, "--ack-log", AckLog(), "--json"}, 90);
     ASSERT_EQ(verify.exit_code, 0) << verify.Said();
     EXPECT_EQ(verify.Json().at("present"), acked);
     EXPECT_EQ(verify.Json().at("segments"), 6);
@@ -84,10 +71,9 @@ class Links : public testing::Test {
     return result;
   }
 
-  static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>(WithFaults());
   std::unique_ptr<OpenedVolume> volume_;
 };
-std::unique_ptr<ScratchCluster> Links::cluster_;
 
 TEST_F(Links, AnAzCutOffFromEverybodyCostsNoCommit) {
   ExpectNothingFails({{"cut", "az:b", "az:a,az:c,compute,bench"}});
@@ -194,7 +180,7 @@ TEST_F(Links, FaultsAreInTheJournalUntilTheyEnd) {
 }
 
 TEST_F(Links, ASlowDiskCostsNothingUntilTheFourthFastestIsSlow) {
-  const auto cost = [](const std::string& nodes) {
+  const auto cost = [&](const std::string& nodes) {
     return cluster_->Run({"slow", nodes, "--disk", "50ms", "--dry-run", "--json"})
         .Json()
         .at("cost");
@@ -254,8 +240,7 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   ExpectNothingFails({});
 }
 
-// Last: it leaves nodes down.
-TEST_F(Links, ZzAWipedNodeIsFilledAgainAndCostsNoCommit) {
+TEST_F(Links, AWipedNodeIsFilledAgainAndCostsNoCommit) {
   uint64_t acked = 0;
   {
     BackgroundLoad load(**volume_, AckLog());

@@ -169,12 +169,12 @@ class MountWithDescendant : public MountedCluster {
  protected:
   void SetUp() override {
     MountedCluster::SetUp();
-    const std::string volume = absl::StrCat("family", ++volumes_);
+    const std::string volume = "family";
     const std::string pids = absl::StrCat(cluster->folder().root(), "/", volume);
     const std::string script = R"(setsid sh -c 'sleep 300 & echo $1 $! > "$0"; wait' "$0" \
                                     "$PPID $$" > /dev/null 2>&1 & wait)";
     run_ = std::async(std::launch::async,
-                      [=] { return Run({"run", volume, "--", "sh", "-c", script, pids}); });
+                      [=, this] { return Run({"run", volume, "--", "sh", "-c", script, pids}); });
     ASSERT_TRUE(Comes([&] { return Text(pids).ends_with("\n"); }));
     pid_t descendant = 0;
     std::istringstream(Text(pids)) >> keeper_ >> command_ >> descendant;
@@ -191,7 +191,6 @@ class MountWithDescendant : public MountedCluster {
     MountedCluster::TearDown();
   }
 
-  static inline int volumes_ = 0;
   std::future<Outcome> run_;
   launcher::ProcessIdentity mount_;
   launcher::ProcessIdentity descendant_;

@@ -103,7 +103,7 @@ TEST_F(MountTest, HoldsAMillionFiles) {
 }
 
 TEST_F(MountTest, ServesSqlite) {
-  const auto sqlite = [](const std::string& sql) {
+  const auto sqlite = [&](const std::string& sql) {
     const Outcome ran = Run({"run", "lite", "--", "sqlite3", "a.db", sql});
     EXPECT_EQ(ran.exit_code, 0) << ran.Said();
     return ran.out;
@@ -168,21 +168,26 @@ TEST_F(MountTest, AFullVolumeRefusesWritesAndLosesNothing) {
 
 TEST_F(MountTest, ShowsTheFilesOfSecondsAgo) {
   using Clock = std::chrono::steady_clock;
-  const auto store = [](const std::string& text) {
+  const auto store = [&](const std::string& text) {
     EXPECT_EQ(Run({"run", "ago", "--", "sh", "-c", "echo " + text + " > a"}).exit_code, 0);
   };
-  store("before");
-  const auto between = Clock::now();
-  std::this_thread::sleep_for(std::chrono::seconds(1));
-  store("after");
-  // Whole seconds after `between`, so that the command has a second to read its clock.
-  const auto ago = std::chrono::ceil<std::chrono::seconds>(Clock::now() - between);
-  std::this_thread::sleep_until(between + ago);
-  const Outcome seen = Run({"run", absl::StrCat("ago@-", ago.count(), "s"), "--", "cat", "a"});
-  EXPECT_EQ(seen.exit_code, 0) << seen.Said();
-  if (Clock::now() < between + ago + std::chrono::seconds(1)) {
+  // An attempt counts only if the command ended in time, so that it must have chosen the gap.
+  const auto attempt = [&] {
+    store("before");
+    const auto between = Clock::now();
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    store("after");
+    // Whole seconds after `between`, so that the command has a second to read its clock.
+    const auto ago = std::chrono::ceil<std::chrono::seconds>(Clock::now() - between);
+    std::this_thread::sleep_until(between + ago);
+    const Outcome seen = Run({"run", absl::StrCat("ago@-", ago.count(), "s"), "--", "cat", "a"});
+    EXPECT_EQ(seen.exit_code, 0) << seen.Said();
+    if (Clock::now() >= between + ago + std::chrono::seconds(1)) return false;
     EXPECT_EQ(seen.out, "before\n");
-  }
+    return true;
+  };
+  EXPECT_EQ(control::WaitUntil({"a command in time", control::Millis(120'000), ""}, attempt),
+            absl::OkStatus());
 }
 
 TEST_F(MountTest, ForceFencesNobodyForAVolumeWithADatabase) {
@@ -267,7 +272,7 @@ TEST_F(MountTest, RunsACommandThatAloneSeesTheFiles) {
 
 TEST_F(MountTest, SaysWhatIsWrong) {
   Mount("taken");
-  const auto refused = [](const std::vector<std::string>& words, const std::string& why) {
+  const auto refused = [&](const std::vector<std::string>& words, const std::string& why) {
     const Outcome outcome = Run(words);
     EXPECT_NE(outcome.exit_code, 0) << outcome.Said();
     EXPECT_THAT(outcome.err, HasSubstr(why));

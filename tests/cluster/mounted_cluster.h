@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -18,11 +19,6 @@ namespace hexad::cluster_test {
 
 class MountedCluster : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster = new ScratchCluster(); }
-  static void TearDownTestSuite() {
-    delete cluster;
-    cluster = nullptr;
-  }
   void SetUp() override { ASSERT_FALSE(HasFatalFailure()); }
   void TearDown() override {
     for (const launcher::Mount& mount : launcher::MountsOf(cluster->launcher().dir())) {
@@ -30,17 +26,17 @@ class MountedCluster : public testing::Test {
     }
   }
 
-  static Outcome Run(std::vector<std::string> words) { return cluster->Run(std::move(words)); }
-  static Outcome Create(const std::string& volume) {
+  Outcome Run(std::vector<std::string> words) { return cluster->Run(std::move(words)); }
+  Outcome Create(const std::string& volume) {
     return Run({"volume", "create", volume, "--page-size", "8192"});
   }
-  static std::string Folder(const std::string& name) {
+  std::string Folder(const std::string& name) {
     std::string folder = absl::StrCat(cluster->folder().root(), "/", name);
     std::filesystem::create_directories(folder);
     return folder;
   }
   // Where it is mounted; the volume is made if it does not exist.
-  static std::string Mount(const std::string& volume) {
+  std::string Mount(const std::string& volume) {
     if (Run({"volume", "show", volume}).exit_code != 0) {
       EXPECT_EQ(Create(volume).exit_code, 0);
     }
@@ -51,7 +47,7 @@ class MountedCluster : public testing::Test {
     EXPECT_EQ(mounted.exit_code, 0) << mounted.Said();
     return folder;
   }
-  static std::optional<launcher::Mount> Find(const std::string& volume) {
+  std::optional<launcher::Mount> Find(const std::string& volume) {
     return launcher::FindMount(cluster->launcher().dir(), volume);
   }
   static std::string Text(const std::string& path) {
@@ -59,7 +55,7 @@ class MountedCluster : public testing::Test {
     return {std::istreambuf_iterator<char>(in), {}};
   }
 
-  static inline ScratchCluster* cluster = nullptr;
+  const std::unique_ptr<ScratchCluster> cluster = std::make_unique<ScratchCluster>();
 };
 
 }  // namespace hexad::cluster_test

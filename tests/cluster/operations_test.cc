@@ -28,32 +28,27 @@ using testing::HasSubstr;
 
 constexpr int kFailed = 1;
 
-// One cluster for all tests of the suite; each begins with everything up.
 class Operations : public testing::Test {
  protected:
-  static void SetUpTestSuite() {
+  void SetUp() override {
     launcher::ClusterRequest request;
     request.faults = true;
     cluster_ = std::make_unique<ScratchCluster>(request);
-  }
-  static void TearDownTestSuite() { cluster_.reset(); }
-  void SetUp() override {
-    const Outcome up = Run({"up"});
-    ASSERT_EQ(up.exit_code, 0) << up.Said();
+    cluster_->AwaitWhole();
   }
 
-  static Outcome Run(const std::vector<std::string>& arguments) { return cluster_->Run(arguments); }
+  Outcome Run(const std::vector<std::string>& arguments) { return cluster_->Run(arguments); }
   // As a command sees it: `up` may have chosen other ports.
-  static int64_t UpNodes() {
+  int64_t UpNodes() {
     const nlohmann::json status = Run({"status", "--json"}).Json();
     return std::ranges::count_if(status.at("nodes"),
                                  [](const auto& node) { return node.at("state") == "up"; });
   }
-  static const launcher::NodeRecord& Node(size_t index) {
+  const launcher::NodeRecord& Node(size_t index) {
     return cluster_->launcher().record().nodes[index];
   }
 
-  inline static std::unique_ptr<ScratchCluster> cluster_;
+  std::unique_ptr<ScratchCluster> cluster_;
 };
 
 // Nobody tries to write again after the one refused write, so the nodes must ask their disks.
@@ -77,7 +72,7 @@ TEST_F(Operations, ADiskThatIsMendedIsSeenWhileNobodyWrites) {
   EXPECT_EQ(up.exit_code, 0) << up.Said();
   EXPECT_EQ(Run({"volume", "create", "books"}).exit_code, 0);
   const absl::Status seen = control::WaitUntil(
-      {"all disks to take writes", control::Millis(60'000), ""}, []() -> absl::StatusOr<bool> {
+      {"all disks to take writes", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         return std::ranges::none_of(cluster_->Look().nodes, &NodePicture::disk_full);
       });
   EXPECT_TRUE(seen.ok()) << Run({"status"}).out;
@@ -139,7 +134,7 @@ TEST_F(Operations, ANodeThatAcceptsNobodyEndsAndIsStartedAgain) {
   ASSERT_EQ(prlimit(node, RLIMIT_NOFILE, &before, nullptr), 0);
   const absl::Status ended = control::WaitUntil(
       {"n4 to end", control::Millis(60'000), ""},
-      []() -> absl::StatusOr<bool> { return cluster_->Look().nodes[3].pid == 0; });
+      [&]() -> absl::StatusOr<bool> { return cluster_->Look().nodes[3].pid == 0; });
   EXPECT_TRUE(ended.ok()) << ended;
   EXPECT_THAT(Run({"doctor"}).out, AllOf(HasSubstr("n4 exited unexpectedly"),
                                          HasSubstr("accepts no connections any more")));

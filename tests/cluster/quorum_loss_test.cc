@@ -25,23 +25,16 @@ using testing::HasSubstr;
 // Enough that every kill and every return falls into full flight.
 constexpr uint64_t kManyMtrs = 3000;
 
-// One cluster for all tests of the suite; each begins with everything up and a volume of its own.
 class QuorumLoss : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
-  static void TearDownTestSuite() { cluster_.reset(); }
+  void SetUp() override { cluster_->AwaitWhole(); }
 
-  void SetUp() override {
-    const Outcome up = cluster_->Run({"up"});
-    ASSERT_EQ(up.exit_code, 0) << up.Said();
-  }
-
-  static launcher::Launcher& launcher() { return cluster_->launcher(); }
+  launcher::Launcher& launcher() { return cluster_->launcher(); }
   static std::string Volume() {
     return absl::AsciiStrToLower(testing::UnitTest::GetInstance()->current_test_info()->name());
   }
-  static std::string AckLog() { return cluster_->folder().root() + "/" + Volume() + ".acks"; }
-  static ProcessNames NodesOf(const std::string& az) {
+  std::string AckLog() { return cluster_->folder().root() + "/" + Volume() + ".acks"; }
+  ProcessNames NodesOf(const std::string& az) {
     ProcessNames names;
     for (const auto& node : launcher().record().nodes) {
       if (node.az == az) names.push_back(node.id);
@@ -49,24 +42,24 @@ class QuorumLoss : public testing::Test {
     return names;
   }
   // A node of each of the first `count` AZs.
-  static ProcessNames OneOfEachAz(size_t count) {
+  ProcessNames OneOfEachAz(size_t count) {
     ProcessNames names;
     for (const std::string& az : launcher().record().Azs()) {
       if (names.size() < count) names.push_back(NodesOf(az).front());
     }
     return names;
   }
-  static void Kill(const ProcessNames& names) {
+  void Kill(const ProcessNames& names) {
     const absl::Status killed = launcher().Kill(names);
     ASSERT_TRUE(killed.ok()) << killed;
   }
-  static void Start(const ProcessNames& names) {
+  void Start(const ProcessNames& names) {
     const absl::Status started = launcher().Start(names);
     ASSERT_TRUE(started.ok()) << started;
   }
 
   // Every acknowledged MTR is there, and all six segments are equal. REQUIRES: all nodes are up.
-  static void Prove(uint64_t at_least_acked) {
+  void Prove(uint64_t at_least_acked) {
     const Outcome verify = cluster_->Run({"verify", Volume(), "--ack-log", AckLog(), "--json"}, 90);
     ASSERT_EQ(verify.exit_code, 0) << verify.Said();
     const nlohmann::json found = verify.Json();
@@ -78,7 +71,7 @@ class QuorumLoss : public testing::Test {
   }
 
   // A writer at full speed meets the loss and the return of nodes that it can do without.
-  static void ExpectNothingNoticed(const ProcessNames& victims) {
+  void ExpectNothingNoticed(const ProcessNames& victims) {
     OpenedVolume volume(*cluster_, Volume());
     ASSERT_TRUE(volume.ok());
     BackgroundLoad load(*volume, AckLog());
@@ -94,9 +87,8 @@ class QuorumLoss : public testing::Test {
     Prove(result.acked);
   }
 
-  static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
 };
-std::unique_ptr<ScratchCluster> QuorumLoss::cluster_;
 
 TEST_F(QuorumLoss, TwoNodesKilledAtFullSpeedCostNoCommit) { ExpectNothingNoticed(OneOfEachAz(2)); }
 

@@ -25,7 +25,7 @@ class Servers : public MountedCluster {
   }
 
   // Its port; 0: it does not serve.
-  static int Serve(const std::string& volume, const std::vector<std::string>& more = {}) {
+  int Serve(const std::string& volume, const std::vector<std::string>& more = {}) {
     std::vector<std::string> words = {"redis", volume, "--json"};
     words.insert(words.end(), more.begin(), more.end());
     const Outcome served = Run(words);
@@ -36,7 +36,7 @@ class Servers : public MountedCluster {
   static std::string Ask(int port, const std::string& words) {
     return RunProgram({"/bin/sh", "-c", absl::StrCat("redis-cli -p ", port, " ", words)}).out;
   }
-  static void Expect(const std::vector<std::string>& words) {
+  void Expect(const std::vector<std::string>& words) {
     const Outcome outcome = Run(words);
     EXPECT_EQ(outcome.exit_code, 0) << outcome.Said();
   }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs every program on one shared cluster, with concurrent clients. Usage: tour_test.py HEXAD [CASE...]
+"""Runs every program with concurrent clients. Usage: tour_test.py HEXAD [CASE...]
 
 This is the process test of the sanitizer builds, so its workloads are small and it checks no timing.
 """
@@ -25,10 +25,9 @@ def in_parallel(client):
 
 
 class Tour(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = Cluster(HEXAD, "--standbys", "1", "--faults")
-        cls.addClassCleanup(cls.cluster.close)
+    def setUp(self):
+        self.cluster = Cluster(HEXAD, "--standbys", "1", "--faults")
+        self.addCleanup(self.cluster.close)
 
     def hexad(self, *words):
         return self.cluster.json(*words)

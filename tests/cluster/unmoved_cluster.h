@@ -16,13 +16,10 @@ namespace hexad::cluster_test {
 // Above what requests of at most 8 MiB, some of them at once, may leave behind in an allocator.
 inline constexpr uint64_t kMayGrowBytes = 96 << 20;
 
-// One cluster for all tests of the suite.
 class UnmovedCluster : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
-  static void TearDownTestSuite() { cluster_.reset(); }
-
   void SetUp() override {
+    cluster_->AwaitWhole();
     before_ = cluster_->Look();
     ASSERT_EQ(before_.UpNodes().size(), 6u);
   }
@@ -42,15 +39,13 @@ class UnmovedCluster : public testing::Test {
     EXPECT_TRUE(PutDurably(*honest, PageNo(0), "still").ok());
   }
 
-  static launcher::Launcher& launcher() { return cluster_->launcher(); }
-  static int PortOf(size_t node) {
+  launcher::Launcher& launcher() { return cluster_->launcher(); }
+  int PortOf(size_t node) {
     return launcher::ParseAddress(launcher().record().nodes[node].address)->port;
   }
-  static int ComputePort() {
-    return launcher::ParseAddress(launcher().record().compute_address)->port;
-  }
+  int ComputePort() { return launcher::ParseAddress(launcher().record().compute_address)->port; }
 
-  inline static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
   control::ClusterPicture before_;
 };
 

@@ -43,21 +43,15 @@ std::string TextOf(const std::string& file) {
 
 class Zombie : public testing::Test {
  protected:
-  static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
-  static void TearDownTestSuite() { cluster_.reset(); }
-
-  static std::string Scratch(const std::string& name) {
-    return cluster_->folder().root() + "/" + name;
-  }
-  static nlohmann::json Verify(const std::string& volume, const std::string& acks) {
+  std::string Scratch(const std::string& name) { return cluster_->folder().root() + "/" + name; }
+  nlohmann::json Verify(const std::string& volume, const std::string& acks) {
     const Outcome verify = cluster_->Run({"verify", volume, "--ack-log", acks, "--json"}, 90);
     EXPECT_EQ(verify.exit_code, 0) << verify.Said();
     return verify.Json();
   }
 
-  static std::unique_ptr<ScratchCluster> cluster_;
+  const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
 };
-std::unique_ptr<ScratchCluster> Zombie::cluster_;
 
 TEST_F(Zombie, AWriterStoppedAtFullSpeedWakesUpFenced) {
   // A writes six times as many pages as B: most of what it was promised is not written over.

@@ -37,11 +37,10 @@ def first(console, name, condition=lambda _data: True, since=0):
 
 
 class Server(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = Cluster(HEXAD)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.run("sql", "-c", "create table visits(who text); insert into visits values ('one')")
+    def setUp(self):
+        self.cluster = Cluster(HEXAD)
+        self.addCleanup(self.cluster.close)
+        self.cluster.run("sql", "-c", "create table visits(who text); insert into visits values ('one')")
 
     def console(self, *options):
         console = Console(self.cluster, *options)

@@ -51,16 +51,7 @@ class BusyVolume final : public unit::IdleVolume {
 
 class ComputeMetricsTest : public ::testing::Test {
  protected:
-  // One server for all: it takes seconds to end.
-  static void SetUpTestSuite() {
-    auto server = metrics::MetricsServer::Start("127.0.0.1:0");
-    ASSERT_TRUE(server.ok()) << server.status();
-    server_ = *std::move(server);
-  }
-  static void TearDownTestSuite() { server_.reset(); }
-
   void SetUp() override {
-    ASSERT_NE(server_, nullptr);
     metrics_ = std::make_unique<ComputeMetrics>(*server_, [this] {
       const std::lock_guard lock(mutex_);
       return open_;
@@ -78,10 +69,10 @@ class ComputeMetricsTest : public ::testing::Test {
 
   std::mutex mutex_;
   VolumesByName open_;
-  static std::unique_ptr<metrics::MetricsServer> server_;
+  const std::unique_ptr<metrics::MetricsServer> server_ =
+      metrics::MetricsServer::Start("127.0.0.1:0").value();
   std::unique_ptr<ComputeMetrics> metrics_;
 };
-std::unique_ptr<metrics::MetricsServer> ComputeMetricsTest::server_;
 
 TEST_F(ComputeMetricsTest, EveryOpenVolumeIsOnThePage) {
   Open("main", 40);
