@@ -9,6 +9,7 @@
 #include "tests/contract/fault_file_system.h"
 #include "tests/contract/store_pattern.h"
 #include "tests/contract/tested_store.h"
+#include "tests/unit/eventually.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -72,12 +73,13 @@ TEST_F(ManifestRollover, BoundsTheFileAndFailsNoReadOrWrite) {
   std::set<uint64_t> numbers;
   uint64_t largest = 0;
   for (int i = 0; i < 100; ++i) {
+    const int reads_before = reads;
     GrowManifest();
+    ASSERT_TRUE(unit::Eventually([&] { return reads > reads_before; }));
     numbers.insert(Manifest().number);
     largest = std::max(largest, Manifest().bytes);
   }
   reader = {};
-  EXPECT_GT(reads, 0);
   EXPECT_GT(numbers.size(), 3U);
   EXPECT_LT(numbers.size(), 40U);
   EXPECT_LT(largest, 16'000U) << "without rollovers it reaches 60,000 bytes";

@@ -121,7 +121,8 @@ TEST(WriteLoop, AStallShowsInEveryCommitThatWasPlannedDuringIt) {
   EXPECT_GE(open.commit_us.Percentile(5'000), 95'000u);
   const WriteResult closed = RunWithAStall(/*rate=*/0);
   EXPECT_EQ(closed.acked, 100u);
-  EXPECT_LT(closed.commit_us.Percentile(5'000), 20'000u) << "a closed loop hides it";
+  EXPECT_LE(closed.commit_us.sum(), static_cast<uint64_t>(closed.elapsed.micros()))
+      << "a closed loop counts it once";
 }
 
 TEST(WriteLoop, FreesAPlaceAtTheCountedAckButWaitsForDurability) {

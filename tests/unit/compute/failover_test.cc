@@ -65,6 +65,7 @@ class FailoverTest : public testing::Test {
   }
 
   Failover::Input Reply(const Failover::WatchWriter& watch) {
+    ++watches_;
     Failover::WriterWatched watched;
     if (peers_.contains(watch.id)) watched.role = peers_.at(watch.id);
     return watched;
@@ -107,6 +108,7 @@ class FailoverTest : public testing::Test {
   std::string checked_;
   std::string opened_;
   std::string successor_;
+  int watches_ = 0;
 };
 
 TEST_F(FailoverTest, SendsNothingToStorageWhileTheWriterIsHealthy) {
@@ -132,6 +134,19 @@ TEST_F(FailoverTest, GivesAnUnhealthyWriterTimeToRecoverAfterTheNodesReturn) {
   EXPECT_EQ(opened_, "");
   RunFor(200);
   EXPECT_EQ(opened_, "a");
+}
+
+TEST_F(FailoverTest, WatchesAnUnhealthyWriterThatRespondsWithoutABackoff) {
+  peers_["w"].healthy = false;
+  open_errors_["a"] = backtrack::LiveWriterError("held");
+  for (const absl::Status& nodes : {absl::OkStatus(), absl::UnavailableError("no quorum")}) {
+    check_errors_["a"] = check_errors_["b"] = nodes;
+    for (int millis = 0; millis < 5'000; millis += 10) {
+      watches_ = 0;
+      RunFor(10);
+      ASSERT_GT(watches_, 0) << millis << " ms, " << nodes;
+    }
+  }
 }
 
 TEST_F(FailoverTest, WaitsForALowerStandbyUntilThatLosesTheNodes) {

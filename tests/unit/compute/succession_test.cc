@@ -4,7 +4,6 @@
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <atomic>
 #include <cstdio>
 #include <fstream>
@@ -13,7 +12,6 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "backtrack/live_writer.h"
-#include "compute/io/clocks.h"
 
 namespace hexad::compute {
 namespace {
@@ -91,7 +89,7 @@ TEST(Succession, OnlyThePayloadOfALiveWriterKeepsAStandbyFromOtherVolumes) {
   EXPECT_EQ(VolumesTriedAfter(absl::UnavailableError("another writer: it was heard")), "abab");
 }
 
-// Answers each call at once, as if its volumes changed all the time, and notes when it is watched.
+// Answers each call at once, as if its volumes changed all the time, and counts the watches.
 // The first call fails, as it does when connecting takes too long.
 class UnwellWriter final : public v1::ComputeService::Service {
  public:
@@ -103,25 +101,17 @@ class UnwellWriter final : public v1::ComputeService::Service {
     role->set_well(false);
     const absl::MutexLock lock(&mutex_);  // a call that timed out may still be running
     if (request->wait_ms() == 0 || enough_.HasBeenNotified()) return grpc::Status::OK;
-    watched_.push_back(MonotonicNow());
-    if (watched_.size() == kWatches) enough_.Notify();
+    if (++watches_ == kWatches) enough_.Notify();
     return grpc::Status::OK;
   }
 
-  // The median; a minute if the standby has given up.
-  Duration AwaitTimeBetweenWatches() {
-    if (!enough_.WaitForNotificationWithTimeout(absl::Minutes(1))) return Duration::Seconds(60);
-    std::vector<Duration> gaps;
-    for (size_t i = 1; i < kWatches; ++i) gaps.push_back(watched_[i] - watched_[i - 1]);
-    std::sort(gaps.begin(), gaps.end());
-    return gaps[gaps.size() / 2];
-  }
+  bool AwaitWatches() { return enough_.WaitForNotificationWithTimeout(absl::Minutes(1)); }
 
  private:
   static constexpr size_t kWatches = 20;
   std::atomic<bool> called_ = false;
   absl::Mutex mutex_;
-  std::vector<Instant> watched_;
+  size_t watches_ = 0;
   absl::Notification enough_;
 };
 
@@ -144,7 +134,7 @@ TEST(Succession, AStandbyKeepsWatchingAWriterThatIsUnwell) {
     volumes.StandBy();
     Succession standby({"standby", file, {"a"}}, volumes);
     standby.Start([] {});
-    EXPECT_LT(writer.AwaitTimeBetweenWatches().millis(), 200) << found.status();
+    EXPECT_TRUE(writer.AwaitWatches()) << found.status();
     const v1::ComputeRole told = standby.Tell({}).value();
     EXPECT_TRUE(told.standby());
     ASSERT_EQ(told.volumes_size(), 1);

@@ -10,17 +10,18 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <chrono>
 #include <csignal>
 #include <filesystem>
-#include <thread>
 
 #include "process/socket_handover.h"
 #include "servers/endpoint/link.h"
 #include "servers/endpoint/sockets.h"
+#include "tests/unit/eventually.h"
 
 namespace hexad::endpoint {
 namespace {
+
+using unit::Eventually;
 
 bool IsReady(const Socket& socket, int16_t events, int timeout_ms = 30'000) {
   pollfd one{.fd = socket.fd(), .events = events, .revents = 0};
@@ -47,12 +48,6 @@ std::string Get(const Socket& socket) {
   bytes.resize(
       static_cast<size_t>(std::max<ssize_t>(recv(socket.fd(), bytes.data(), bytes.size(), 0), 0)));
   return bytes;
-}
-
-bool Eventually(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (!condition() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
-  return condition();
 }
 
 struct FakeServer {

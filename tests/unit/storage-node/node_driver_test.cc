@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "storage-node/store/memory_segment_store.h"
+#include "tests/unit/eventually.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -89,11 +90,14 @@ class NodeDriverTest : public ::testing::Test, public NodeDriver::Outside {
   int answers_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-// The writer thread takes what it finds when it comes to look, as when it has only just started.
+// The writer thread takes what it finds when it starts, and everything for a while after the
+// machine has stalled in a write. Both pass.
 TEST_F(NodeDriverTest, ASmallGroupIsWrittenWithoutAnotherThread) {
-  int without = 0;
-  for (int i = 0; i < 100; ++i) without += WriteThatTakes(0) == std::this_thread::get_id() ? 1 : 0;
-  EXPECT_GT(without, 50);
+  int in_a_row = 0;
+  EXPECT_TRUE(unit::Eventually([&] {
+    in_a_row = WriteThatTakes(0) == std::this_thread::get_id() ? in_a_row + 1 : 0;
+    return in_a_row == 100;
+  }));
 }
 
 TEST_F(NodeDriverTest, ADiskThatWasSlowIsLeftToTheWriterThread) {
@@ -113,11 +117,7 @@ TEST_F(NodeDriverTest, ADiskThatRefusedIsAskedAgainWhileNobodyWrites) {
   WriteThatTakes(0);
   EXPECT_FALSE(driver_->takes_log()) << "a promise finds room where a boxcar does not";
   store_.SetFull(false);
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (!driver_->takes_log() && std::chrono::steady_clock::now() < until) {
-    std::this_thread::yield();
-  }
-  EXPECT_TRUE(driver_->takes_log());
+  EXPECT_TRUE(unit::Eventually([&] { return driver_->takes_log(); }));
 }
 
 }  // namespace

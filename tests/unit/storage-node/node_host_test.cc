@@ -22,6 +22,7 @@
 #include "spdlog/spdlog.h"
 #include "storage-node/io/listener_watch.h"
 #include "storage-node/store/memory_segment_store.h"
+#include "tests/unit/eventually.h"
 #include "tests/unit/http_get.h"
 #include "tests/unit/node_client.h"
 
@@ -34,6 +35,7 @@ using as_writer::kPageSize;
 using as_writer::LogMaker;
 using as_writer::NodeClient;
 using ::testing::HasSubstr;
+using unit::Eventually;
 using unit::HttpGet;
 
 std::unique_ptr<NodeHost> StartOrDie(const NodeHostOptions& options) {
@@ -46,15 +48,10 @@ std::vector<quorum::RosterNode> RosterOf(const NodeHost& node) {
   return {{NodeId("n1"), AzId("a"), node.incarnation()}};
 }
 
-// Until `done` says so of the first segment. Nothing announces what a node does by itself, so it is
-// asked again and again; a round trip paces it. False after some seconds.
+// Until `done` says so of the first segment.
 bool AwaitSegment(NodeClient& client,
                   const std::function<bool(const v1::SegmentDescription&)>& done) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (std::chrono::steady_clock::now() < until) {
-    if (done(client.Describe().segments(0))) return true;
-  }
-  return false;
+  return Eventually([&] { return done(client.Describe().segments(0)); });
 }
 
 class NodeHostTest : public ::testing::Test {
@@ -462,29 +459,50 @@ class SlowStore : public MemorySegmentStore {
                      Durability durability) override {
     ++writes;
     const std::lock_guard lock(stall);
+    batches_written += batches.size();
     return MemorySegmentStore::Write(batches, durability);
   }
   std::atomic<int> writes{0};
+  std::atomic<size_t> batches_written{0};
   std::mutex stall;
 };
 
-TEST_F(NodeHostTest, ASlowDiskSyncsOnceForAllFramesThatWait) {
-  constexpr int kFrames = 100;
+// Counts a new node's writes for 100 frames, of which 99 arrive while it writes the first.
+void CountWritesOfABacklog(const NodeHostOptions& options, int& writes) {
+  constexpr size_t kFrames = 100;
   auto store = std::make_unique<SlowStore>();
   SlowStore& disk = *store;
-  const auto node = NodeHost::StartOn(options_, std::move(store));
+  const auto node = NodeHost::StartOn(options, std::move(store));
   ASSERT_TRUE(node.ok()) << node.status();
   NodeClient client((*node)->port());
   ASSERT_TRUE(client.Form(RosterOf(**node)).ok());
   ASSERT_TRUE(client.OpenVolume(RosterOf(**node)));
   disk.writes = 0;
+  disk.batches_written = 0;
   LogMaker log;
   {
     const std::lock_guard stalled(disk.stall);
-    for (int frame = 0; frame < kFrames; ++frame) client.Send({log.Nop()});
+    client.Send({log.Nop()});
+    ASSERT_TRUE(Eventually([&] { return disk.writes > 0; }));
+    for (size_t frame = 1; frame < kFrames; ++frame) client.Send({log.Nop()});
   }
+  // A thread that waits in gRPC polls all sockets of its process. It would take the frames out of
+  // the node's socket and pass them on one by one, so the acks are read last.
+  ASSERT_TRUE(Eventually([&] { return disk.batches_written >= kFrames; }));
+  writes = disk.writes;
   ASSERT_TRUE(client.AwaitAck(Lsn(kFrames)));
-  EXPECT_LT(disk.writes, kFrames / 2);
+}
+
+// The first frame, the one that shows that frames wait, and all others. A timer of gRPC's, or a stall
+// of the machine, may split the last write; then it is tried again.
+TEST_F(NodeHostTest, ASlowDiskSyncsOnceForAllFramesThatWait) {
+  constexpr int kMostWrites = 3;
+  int writes = 0;
+  for (int attempt = 0; attempt < 10; ++attempt) {
+    ASSERT_NO_FATAL_FAILURE(CountWritesOfABacklog(options_, writes));
+    if (writes <= kMostWrites) break;
+  }
+  EXPECT_LE(writes, kMostWrites);
 }
 
 // The process ends with the code of a fail-stop, and no ack has left it.

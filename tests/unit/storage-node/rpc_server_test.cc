@@ -10,6 +10,7 @@
 #include "proto/channel.h"
 #include "proto/node.grpc.pb.h"
 #include "proto/segment.grpc.pb.h"
+#include "tests/unit/eventually.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -49,9 +50,12 @@ TEST(RpcServer, ADrainWithoutAWaitDoesNotSleep) {
   Silent handler;
   auto server = RpcServer::Listen({}, handler);
   ASSERT_TRUE(server.ok()) << server.status();
-  const int64_t before = SleepsOfThisThread();
-  for (int drain = 0; drain < kDrains; ++drain) (*server)->Drain(Duration(), 1);
-  EXPECT_LT(SleepsOfThisThread() - before, kDrains / 4);
+  // A page fault, or a lock that one of gRPC's threads holds, is a sleep too.
+  EXPECT_TRUE(unit::Eventually([&] {
+    const int64_t before = SleepsOfThisThread();
+    for (int drain = 0; drain < kDrains; ++drain) (*server)->Drain(Duration(), 1);
+    return SleepsOfThisThread() == before;
+  }));
 
   const std::jthread stopping([&] {
     (*server)->Shutdown();

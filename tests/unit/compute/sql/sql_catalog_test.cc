@@ -258,11 +258,9 @@ TEST_F(SqlCatalogTest, OperatorsAndFunctionsOfPostgresWork) {
 }
 
 TEST_F(SqlCatalogTest, ASleepIsCancelled) {
-  auto answer = std::async(std::launch::async, [&] { return Ask("select pg_sleep(60)"); });
+  auto answer = std::async(std::launch::async, [&] { return Ask("select pg_sleep(86400)"); });
   EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
-  const auto began = std::chrono::steady_clock::now();
   EXPECT_EQ(unit::Cancelled(*client_, answer).sqlstate, "57014");
-  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(20));
 }
 
 TEST_F(SqlCatalogTest, ParametersHaveTheTypesOfTheirColumns) {

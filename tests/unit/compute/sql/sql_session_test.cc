@@ -1,10 +1,14 @@
 // What one statement, transaction or client may leave behind for the next one of its connection, or
 // for the others: nothing.
 #include <gmock/gmock.h>
+#include <sqlite3.h>
 
+#include <array>
+#include <atomic>
 #include <future>
 #include <thread>
 
+#include "tests/unit/eventually.h"
 #include "tests/unit/raw_frames.h"
 #include "tests/unit/sql_endpoint.h"
 
@@ -199,39 +203,48 @@ TEST_F(SqlSessionTest, DiscardTempEndsWhatAPortalHolds) {
 
 // --- what one may take from the others -----------------------------------------------------------
 
-TEST_F(SqlSessionTest, OthersAreAnsweredWhileAQueryOfManyStatementsRuns) {
-  const auto client = Client();
-  const auto other = Client();
-  client->Ask("create table t(id integer primary key)");
-  std::string many = "begin; insert into t values (1); commit;";
-  for (int i = 0; i < 100'000 / HEXAD_SLOWNESS; ++i) many += "select 1 where false;";
-  many += "insert into t values (2)";
-  const Lsn before = volume_->newest();
-  auto answer = std::async(std::launch::async, [&] { return client->Ask(many); });
-  while (volume_->newest() == before) std::this_thread::yield();
-  EXPECT_EQ(other->Ask("select 1").Text(), "1");
-  EXPECT_EQ(volume_->newest().value(), before.value() + 1) << "answered after its end";
-  EXPECT_EQ(answer.get().tag, "INSERT 0 1");
+// The SQL function wait_at_gate() keeps its thread, as a computation does: it passes no baton.
+class SqlGateTest : public SqlSessionTest {
+ protected:
+  SqlGateTest() { sqlite3_auto_extension(reinterpret_cast<void (*)()>(AddGate)); }
+  ~SqlGateTest() override { sqlite3_cancel_auto_extension(reinterpret_cast<void (*)()>(AddGate)); }
+
+  // Of two other clients, one is served by the runner of `query`.
+  void ExpectOthersAreAnsweredDuring(const std::string& query) {
+    const std::array clients = {Client(), Client(), Client()};
+    for (const auto& client : clients)
+      ASSERT_TRUE(client->Ask("select 1").ok());  // connects SQLite
+    auto answer = std::async(std::launch::async, [&] { return clients[0]->Ask(query); });
+    EXPECT_TRUE(unit::Eventually([] { return is_at_gate_.load(); }));
+    EXPECT_EQ(clients[1]->Ask("select 1").Text(), "1");
+    EXPECT_EQ(clients[2]->Ask("select 1").Text(), "1");
+    EXPECT_TRUE(is_at_gate_.exchange(false)) << "answered after its end";
+    EXPECT_EQ(answer.get().message, "");
+  }
+
+ private:
+  static int AddGate(sqlite3* db, char**, const sqlite3_api_routines*) {
+    const auto wait = [](sqlite3_context*, int, sqlite3_value**) {
+      is_at_gate_ = true;
+      unit::Eventually([] { return !is_at_gate_; });
+      is_at_gate_ = false;
+    };
+    return sqlite3_create_function(db, "wait_at_gate", 0, SQLITE_UTF8, nullptr, wait, nullptr,
+                                   nullptr);
+  }
+
+  inline static std::atomic<bool> is_at_gate_ = false;
+};
+
+TEST_F(SqlGateTest, OthersAreAnsweredWhileAQueryOfManyStatementsRuns) {
+  std::string many;
+  for (int i = 0; i < 200; ++i) many += "select 1 where false;";
+  ExpectOthersAreAnsweredDuring(many + "select wait_at_gate()");
 }
 
-// One instruction of SQLite's may take seconds. One of the others is served by the same runner.
-TEST_F(SqlSessionTest, OthersAreAnsweredWhileALargeValueIsMade) {
-  const auto client = Client();
-  const auto other = Client();
-  const auto another = Client();
-  client->Ask("create table t(id integer primary key)");
-  const Lsn before = volume_->newest();
-  const std::string large = std::to_string(300'000'000 / HEXAD_SLOWNESS);
-  auto answer = std::async(std::launch::async, [&] {
-    return client->Ask("begin; insert into t values (1); commit; select length(printf('%.*c', " +
-                       large + ", 'x'))");
-  });
-  while (volume_->newest() == before) std::this_thread::yield();
-  EXPECT_EQ(other->Ask("select 1").Text(), "1");
-  EXPECT_EQ(another->Ask("select 1").Text(), "1");
-  EXPECT_EQ(answer.wait_for(std::chrono::seconds(0)), std::future_status::timeout)
-      << "answered after its end";
-  EXPECT_TRUE(answer.get().ok());
+// One instruction of SQLite's may take seconds.
+TEST_F(SqlGateTest, OthersAreAnsweredWhileALargeValueIsMade) {
+  ExpectOthersAreAnsweredDuring("select length(printf('%.*c', 2000000, 'x')), wait_at_gate()");
 }
 
 // Two clients whose driver says BEGIN and prepares: neither has read anything yet.

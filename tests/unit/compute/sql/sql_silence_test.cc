@@ -12,12 +12,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/session/settings.h"
+#include "tests/unit/raw_frames.h"
 #include "tests/unit/sql_endpoint.h"
 
 namespace hexad::compute::sql {
 namespace {
 
 using std::chrono::milliseconds;
+using testing::HasSubstr;
 using unit::PqAnswer;
 using unit::PqClient;
 using unit::SqlEndpoint;
@@ -126,16 +128,23 @@ TEST_F(SqlSilenceTest, AWriterThatDoesNotTakeItsRowsMakesRoom) {
 
 // --- idle in a transaction -----------------------------------------------------------------------
 
+// Without libpq, which drops an error that it reads together with the answer before it.
 TEST_F(SqlSilenceTest, WhoIsIdleInATransactionForTooLongIsEnded) {
-  const auto client = Client();
-  client->Ask("set idle_in_transaction_session_timeout to '50ms'");
-  client->Ask("begin; select count(*) from t");
-  EXPECT_EQ(EndOf(*client), kEnded);
-  const auto failed = Client();
-  failed->Ask("set idle_in_transaction_session_timeout to 50");
-  failed->Ask("begin; insert into t values (1, 'gone'); select nonsense");
-  EXPECT_EQ(failed->transaction(), 'E');
-  EXPECT_EQ(EndOf(*failed), kEnded);
+  const auto expect_ended = [&](const std::string& query, const std::string& transaction) {
+    const auto client = Client();
+    client->Ask("set idle_in_transaction_session_timeout to '50ms'");
+    unit::Send(*client, unit::Frame('Q', query + '\0'));
+    const unit::RawAnswers first = unit::TakeAnswers(*client);
+    const unit::RawAnswers rest = unit::TakeAnswers(*client);
+    EXPECT_THAT(first.types + rest.types, testing::EndsWith("ZE")) << query;
+    EXPECT_THAT(first.text + rest.text,
+                HasSubstr(transaction + "SFATAL"));  // ReadyForQuery's status
+    EXPECT_THAT(first.text + rest.text, HasSubstr(kEnded));
+    char byte = 0;
+    EXPECT_EQ(recv(PQsocket(client->raw()), &byte, 1, MSG_DONTWAIT), 0);
+  };
+  expect_ended("begin; select count(*) from t", "T");
+  expect_ended("begin; insert into t values (1, 'gone'); select nonsense", "E");
   EXPECT_EQ(Ids(), "");
 }
 
