@@ -1,8 +1,5 @@
 // Pages through the engine's header: growth, truncates, old read points, and a cache that is
 // smaller than what is asked of it.
-#include <chrono>
-#include <thread>
-
 #include "tests/cluster/engine_fixture.h"
 
 namespace hexad::compute {
@@ -98,9 +95,7 @@ TEST_F(EngineTest, EmptyPagesAreReadAhead) {
   ASSERT_NE(volume, nullptr);
   ASSERT_TRUE(Put(*volume, 30, "far").ok());
   ASSERT_TRUE(volume->ReadNewest(PageNo(1)).ok());
-  for (int look = 0; look < 1000 && volume->Statistics().cache_bytes < 18 * 4096; ++look) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  EXPECT_TRUE(Eventually([&] { return volume->Statistics().cache_bytes >= 18 * 4096; }));
   EXPECT_EQ(volume->Statistics().cache_bytes, 18 * 4096);  // nobody asked for the pages after them
   const uint64_t misses = volume->Statistics().cache_misses;
   ASSERT_TRUE(Put(*volume, 2, "there already").ok());

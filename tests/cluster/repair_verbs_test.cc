@@ -170,7 +170,8 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
                               [&]() -> absl::StatusOr<bool> { return done(); });
   };
   const auto said = [&] { return process::ReadFile(log).value_or(""); };
-  Do({"slow", "n1", "--disk", "100ms"});  // so that its repair lasts
+  Do({"sql", "create table copied(id int)"});
+  Do({"cut", "n1"});  // so that its repair lasts until the heal
   {
     const BackgroundHexad wipe({"wipe", "n1", "--dir", cluster_.folder().cluster()}, log);
     ASSERT_TRUE(

@@ -82,18 +82,19 @@ TEST_F(SqlKilled, EveryCommitThatAClientSawIsThereAfterKillMinusNine) {
   ASSERT_GT(Kills(), 0) << "HEXAD_SQL_KILLS";
   SqlLoad load(cluster_.sql_port());
   ASSERT_EQ(load.CreateTables(), "");
-  for (int i = 1; i <= Kills(); ++i) {
+  int kills = 0;
+  while (kills < Kills() || load.outcomes().doubtful.empty()) {
+    ASSERT_LT(kills++, Kills() + 50) << "no kill met a commit on its way";
     load.Start();
     AwaitCommits(load, load.commits() + 200);
     KillCompute();
     load.Stop();
-    ASSERT_EQ(cluster_.Run({"restart", "compute"}).exit_code, 0) << "kill " << i;
-    ASSERT_EQ(Compare(cluster_.sql_port(), load.outcomes()), "") << "kill " << i;
+    ASSERT_EQ(cluster_.Run({"restart", "compute"}).exit_code, 0) << "kill " << kills;
+    ASSERT_EQ(Compare(cluster_.sql_port(), load.outcomes()), "") << "kill " << kills;
   }
   const SqlOutcomes& told = load.outcomes();
   EXPECT_THAT(told.states, IsSubsetOf({"lost", "40001"}));
-  EXPECT_GT(told.doubtful.size(), 0u) << "no kill met a commit on its way";
-  std::cout << Kills() << " kills: " << told.committed.size() << " committed, "
+  std::cout << kills << " kills: " << told.committed.size() << " committed, "
             << told.doubtful.size() << " in doubt, " << told.refused.size() << " refused\n";
   ExpectSixEqualSegments();
 }

@@ -69,8 +69,11 @@ class Seeds(unittest.TestCase):
         self.wait_until(ended)
 
     def test_counts_the_distinct_seeds_of_every_listed_workload(self):
-        output = self.finish(self.search("--old --new", "0.02"), 0)
-        runs = self.runs()
+        for minutes in "0.02", "0.1", "0.5":  # until the time has sufficed to repeat a workload
+            (self.directory / "runs").write_text("")
+            output = self.finish(self.search("--old --new", minutes), 0)
+            if len(runs := self.runs()) > 2:
+                break
         self.assertGreater(len(runs), 2)
         self.assertEqual(len({seed for _, seed in runs}), len(runs))
         for flag in ("--old", "--new"):

@@ -116,8 +116,9 @@ class HistoriesTest(BackupCase):
         self.insert(0)
         self.back_up("main", "--keep", "40s")
         for value in range(1, 41):
+            stored = self.objects("log")
             self.insert(value)
-            time.sleep(0.15)
+            self.wait_for("an object with the row", lambda stored=stored: self.objects("log") != stored)
         self.assertGreaterEqual(self.json("backup", "expire", "main")["series"][0]["log_objects"], 8)
         self.hexad("backup", "stop", "main")
         self.hexad("backup", "verify", self.url)

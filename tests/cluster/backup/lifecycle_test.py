@@ -86,8 +86,8 @@ class LifecycleTest(BackupCase):
         self.back_up()
         self.bucket.outage = Reply(body=b"<html>back soon</html>", etag="static")
         self.insert(2)
-        self.wait_for("a write", lambda: self.bucket.requests[-1][0] == "PUT")
-        time.sleep(1)
+        self.bucket.requests.clear()
+        self.wait_for("a write and its retry", lambda: [method for method, _ in self.bucket.requests].count("PUT") > 1)
         self.bucket.outage = None
         self.store_row(3)
         self.assertEqual(self.restored_rows("copy"), [1, 2, 3])

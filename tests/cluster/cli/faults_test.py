@@ -12,6 +12,11 @@ class Faults(ClusterTest):
     def cuts(self):
         return {(link["from"], link["to"]) for link in self.status()["faults"]["links"] if link["cut"]}
 
+    def expire_last_fault(self):
+        """Does now what its timer would do."""
+        journal = (self.directory / "faults.jsonl").read_text().splitlines()
+        self.hexad("heal", "--expire", json.loads(journal[-1])["id"])
+
     def test_each_fault_ends_by_itself_or_with_heal(self):
         self.start()
         self.sql("create table t (n int); insert into t values (1)")
@@ -22,11 +27,12 @@ class Faults(ClusterTest):
         self.hexad("cut", "n3")
         self.hexad("slow", "n1", "--jitter", "0.5ms", "--bandwidth", "10MB/s")
         alone = self.cuts()
-        self.hexad("cut", "az:b", "--for", "3s")
+        self.hexad("cut", "az:b", "--for", "1h")
         status = self.status()
         self.assertEqual(status["can_lose"]["write"]["nodes"], 0)
         self.assertIn("n4", [link["to"] for link in status["faults"]["links"] if link["from"] == "compute"])
-        self.wait_for("only the timed cut to end", lambda: self.cuts() == alone)
+        self.expire_last_fault()
+        self.assertEqual(self.cuts(), alone)
         self.hexad("heal", "n3")
         self.assertEqual(self.cuts(), set())
         self.hexad("cut", "n1", "--for", "1s", "--force")
@@ -40,9 +46,13 @@ class Faults(ClusterTest):
 
         self.wait_until_healthy()
         self.hexad("disk", "full", "az:a,n3", code=REFUSED)
+        for action, state in ("kill", "down"), ("pause", "paused"):
+            self.hexad(action, "n1", "--for", "1h", "--force")
+            self.assertEqual(self.cluster.states()["n1"], state)
+            self.expire_last_fault()
+        self.wait_until_healthy()
         for fault in (["kill", "n1"], ["pause", "n2"], ["disk", "full", "n3"], ["disk", "fail", "n4"]):
             self.hexad(*fault, "--for", "2s", "--force")
-        self.assertEqual([self.cluster.states()[node] for node in ("n1", "n2")], ["down", "paused"])
         self.wait_for("a commit", lambda: self.attempt("sql", "insert into t values (2)").returncode == 0)
         self.wait_for("the disks to heal", lambda: not self.status()["faults"]["disks"])
         self.wait_until_healthy()
@@ -58,9 +68,10 @@ class Faults(ClusterTest):
 
     def test_a_fault_ends_after_its_commands_process_group_is_killed(self):
         self.start()
+        pid = self.node("n1")["pid"]
         shell = self.start_child(["sh", "-c", '"$@"; sleep 600', "sh", *self.command("kill", "n1", "--for", "3s")],
                                  start_new_session=True)
-        self.wait_for("the fault", lambda: self.cluster.states()["n1"] == "down")
+        self.wait_for("the fault", lambda: self.node("n1")["pid"] != pid)
         os.killpg(shell.pid, signal.SIGKILL)
         self.wait_for("its end", lambda: self.cluster.states()["n1"] == "up")
 

@@ -31,8 +31,9 @@ class Reports(harness.ClusterTest):
         self.hexad("volume", "create", "files", "--page-size", 8192)
         # The file is still open when the command ends.
         self.hexad("run", "files", "--", "sh", "-c", "head -c 8M /dev/urandom >f; exec 3<f; rm f; sleep 60 <&3 &")
-        used_kb = self.hexad("run", "files", "--", "sh", "-c", "sleep 3; df --output=used . | tail -n 1")
-        self.assertLess(int(used_kb.split()[-1]), 1024)
+        # Sooner than the housekeeping, which tidies every ten seconds.
+        self.hexad("run", "files", "--", "timeout", "8", "sh", "-c",
+                   "until [ $(df --output=used . | tail -n 1) -lt 1024 ]; do sleep 0.1; done")
 
     def test_status_clone_and_recover_ask_the_mount(self):
         self.start()
