@@ -30,9 +30,7 @@ hexad_unit_tests_link(replication hexad_replication hexad_storage_node_memory)
 hexad_unit_tests_link(servers hexad_servers)
 hexad_unit_tests_link(storage-node hexad_storage_node_host)
 
-foreach(test sql_session sql_types)
-  hexad_test_needs(unit_${test}_test DEFINE HEXAD_SLOWNESS=${HEXAD_SLOWNESS})
-endforeach()
+hexad_test_needs(unit_sql_types_test DEFINE HEXAD_SLOWNESS=${HEXAD_SLOWNESS})
 
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
