@@ -53,6 +53,7 @@ void Clone::On(const CloneTick&) {
     return Fail(absl::UnavailableError(
         absl::StrCat("volume ", options_.parent.name, ": no clone could be made: ", Describe())));
   }
+  if (phase_ == Phase::kConfirming && now_ >= newest_->next_poll()) PollAgain();
   for (Pg& pg : pgs_) {
     for (Member& member : pg.members) {
       if (pgs_.IsLate(member, now_)) member.waiting = false;
@@ -79,6 +80,8 @@ void Clone::OnAnswer(Pg& pg, int member, const quorum::Polled& polled) {
       (!polled.manifest->Check().ok() || polled.manifest->timeline != parent)) {
     return;
   }
+  // Its SCL may be below what it has acknowledged. It is asked again until its peers have filled it.
+  if (phase_ == Phase::kPolling && confirms_newest() && polled.damaged) return;
   pg.members[member].waiting = false;
   pg.members[member].polled = polled;
 }
@@ -125,6 +128,7 @@ void Clone::Restart() {
   parent_ = options_.parent;
   pgs_.StartWith(parent_.pgs.front());
   vdl_.reset();
+  newest_.reset();
   poll_round_ = prng_.Next();
   Enter(Phase::kPolling);
 }
@@ -150,6 +154,7 @@ void Clone::Advance() {
         AfterMade();
         break;
       case Phase::kIdle:
+      case Phase::kConfirming:
       case Phase::kDone:
         break;
     }
@@ -170,16 +175,35 @@ void Clone::AfterPolls() {
     // The head or the role changed between the two.
     if (!pgs_.front().history.path.CanForkAt(*vdl_)) return Restart();
     if (!CheckWriter(state, polled_role_, parent_.name).ok()) return Restart();
-    return LookForFork();
+    return newest_.has_value() ? ConfirmNewest() : LookForFork();
   }
   polled_role_ = quorum::RoleClaim::Of(state);
-  vdl_ = HeardVdl();
+  ChooseVdl();
   if (!state.is_primary() && !options_.ignore_retention) {
     if (absl::Status status = CheckReadable(state, parent_.name); !status.ok()) return Fail(status);
     vdl_ = state.complete_to;
   } else if (!options_.ignore_retention) {
     vdl_ = std::max(*vdl_, state.complete_from);  // as for a snapshot
   }
+  if (state.is_primary() && confirms_newest()) {
+    const auto* lsn = std::get_if<Lsn>(&options_.at);
+    newest_.emplace(PolledPgs(pgs_), pgs_.front().history.path,
+                    NewestCommit::Range{*vdl_, lsn != nullptr ? *lsn : Lsn::Max()}, now_);
+  }
+  PollAgain();
+}
+
+void Clone::ConfirmNewest() {
+  if (pgs_.front().history.path.epoch() != newest_->epoch()) return Restart();
+  newest_->Take(PolledPgs(pgs_), now_);
+  vdl_ = std::max(*vdl_, newest_->durable());
+  if (newest_->is_confirmed() || options_.freshness == Freshness::kBestEffort) return LookForFork();
+  if (newest_->next_poll() == Instant::Never()) return Fail(newest_->Error(parent_.name));
+  if (newest_->lacks_quorum()) pgs_.WaitLongerForWriteQuorums();
+  Enter(Phase::kConfirming);
+}
+
+void Clone::PollAgain() {
   poll_round_ = prng_.Next();
   for (Pg& pg : pgs_) {
     for (Member& member : pg.members) member.polled.reset();
@@ -209,19 +233,10 @@ absl::Status Clone::ChooseHistory() {
   return absl::OkStatus();
 }
 
-// A VDL that was told was true, on the history that the segment knew; and what an epoch forked at
-// had been refilled before it began.
-Lsn Clone::HeardVdl() const {
+void Clone::ChooseVdl() {
   const quorum::Path& head = pgs_.front().history.path;
-  Lsn vdl = head.fork_lsn();
-  for (const Pg& pg : pgs_) {
-    for (const Member& member : pg.members) {
-      if (!member.polled.has_value()) continue;
-      const Lsn shared = quorum::SharedUpTo(head, member.polled->begun.path);
-      vdl = std::max(vdl, std::min(shared, member.polled->vdl_heard));
-    }
-  }
-  return head.CanForkAt(options_.at_least) ? std::max(vdl, options_.at_least) : vdl;
+  vdl_ = HeardVdl(PolledPgs(pgs_), head);
+  if (head.CanForkAt(options_.at_least)) vdl_ = std::max(*vdl_, options_.at_least);
 }
 
 void Clone::LookForFork() {

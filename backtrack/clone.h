@@ -6,7 +6,8 @@
 //                                                of the first PG       of every other PG
 //   [polling] ----> [locating] ----> [pinning] ----> [installing] ----> cloned
 //
-// The first polls say what is durable, the second ones, made after that was known, where: so every
+// The first polls say what is durable (newest_commit.h may repeat the second ones to confirm the last
+// commit), the second ones, made after that was known, where: so every
 // PG with a record at or below the fork is among them. The pin, in the first PG, is what keeps the
 // fork: from then on the parent's R cannot pass it. Nobody can open the clone before its name is
 // registered, which is for the caller to do, after Cloned.
@@ -24,6 +25,7 @@
 #include "absl/status/status.h"
 #include "backtrack/asked_segments.h"
 #include "backtrack/commit_search.h"
+#include "backtrack/newest_commit.h"
 #include "quorum/base/core.h"
 #include "quorum/base/prng.h"
 #include "quorum/messages.h"
@@ -31,7 +33,7 @@
 
 namespace hexad::backtrack {
 
-// The parent's VDL, whatever it is when the clone is made.
+// The parent's newest commit, whatever it is when the clone is made.
 struct CloneNow {};
 using CloneTarget = std::variant<CloneNow, Lsn, CommitTime>;
 
@@ -41,9 +43,9 @@ struct CloneOptions {
   CloneTarget at;
   TimelineId timeline;  // the clone's: drawn at random, never used before
   std::string name;     // a legal one
-  // A VDL of the parent that the caller knows of, from its writer. The segments hear it a little
-  // later: what the caller committed before it asked is in a clone of "now".
+  // A VDL of the parent that the caller knows of, from its writer. It need not be confirmed.
   Lsn at_least;
+  Freshness freshness = Freshness::kConfirmed;
   // The fork may lie below R. Only for a caller that has seen the GC floor of every copy. The clone
   // replaces its parent, and so keeps its role; any other clone is a primary.
   bool ignore_retention = false;
@@ -92,7 +94,16 @@ class Clone {
   std::string Describe() const;
 
  private:
-  enum class Phase { kIdle, kPolling, kPollingAgain, kLocating, kPinning, kInstalling, kDone };
+  enum class Phase {
+    kIdle,
+    kPolling,
+    kPollingAgain,
+    kConfirming,
+    kLocating,
+    kPinning,
+    kInstalling,
+    kDone
+  };
 
   struct Member : AskedMember {
     std::optional<quorum::Polled> polled;
@@ -120,7 +131,12 @@ class Clone {
   // True if PGs came to it, which have to be polled as well.
   bool TakeManifest();
   absl::Status ChooseHistory();
-  Lsn HeardVdl() const;
+  void ChooseVdl();
+  void PollAgain();
+  void ConfirmNewest();
+  bool confirms_newest() const {
+    return options_.freshness != Freshness::kAnnounced && !options_.ignore_retention;
+  }
   void LookForFork();
   void AfterFound();
   void Plan(quorum::CommitPoint fork, const std::vector<Lsn>& tails);
@@ -143,7 +159,8 @@ class Clone {
   AskedSegments<Pg> pgs_;
   quorum::Manifest parent_;
   std::optional<Lsn> vdl_;  // of the history that is continued: everything up to it is durable
-  quorum::RoleClaim polled_role_;  // by the first polls
+  std::optional<NewestCommit> newest_;  // of a primary, after the first polls
+  quorum::RoleClaim polled_role_;       // by the first polls
   uint64_t poll_round_ = 0;
   CommitSearch search_{Lsn()};
   std::optional<quorum::Manifest> clone_;

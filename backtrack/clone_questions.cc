@@ -22,6 +22,7 @@ bool Clone::HasAnswered(const Member& member) const {
     case Phase::kInstalling:
       return member.made || member.refused;
     case Phase::kIdle:
+    case Phase::kConfirming:
     case Phase::kDone:
       return true;
   }
@@ -37,7 +38,9 @@ quorum::SegmentRequest Clone::NextFor(const Pg& pg, const Member& member) const 
     return create;
   }
   if (phase_ != Phase::kLocating || !member.polled.has_value()) {
-    return quorum::Poll{to, poll_round_};
+    quorum::Poll poll{to, poll_round_};
+    poll.list_above_vdl = phase_ == Phase::kPolling && confirms_newest();
+    return poll;
   }
   // Nothing here depends on who is promised what: it only must not be a stranger's epoch.
   to.epoch = member.polled->from.epoch;
@@ -46,7 +49,8 @@ quorum::SegmentRequest Clone::NextFor(const Pg& pg, const Member& member) const 
 
 Instant Clone::NextDeadline() const {
   if (phase_ == Phase::kIdle || phase_ == Phase::kDone) return Instant::Never();
-  return std::min(started_at_ + options_.give_up_after, pgs_.NextDeadline());
+  const Instant next = phase_ == Phase::kConfirming ? newest_->next_poll() : pgs_.NextDeadline();
+  return std::min(started_at_ + options_.give_up_after, next);
 }
 
 void Clone::CheckInvariants() const {
@@ -61,9 +65,14 @@ void Clone::CheckInvariants() const {
 }
 
 std::string Clone::Describe() const {
-  static constexpr const char* kNames[] = {
-      "not started", "polling",    "polling again", "looking for the commit",
-      "pinning",     "installing", "done"};
+  static constexpr const char* kNames[] = {"not started",
+                                           "polling",
+                                           "polling again",
+                                           "confirming the last commit",
+                                           "looking for the commit",
+                                           "pinning",
+                                           "installing",
+                                           "done"};
   std::string text = kNames[static_cast<int>(phase_)];
   for (const Pg& pg : pgs_) {
     if (!Concerns(pg)) continue;

@@ -52,17 +52,6 @@ std::optional<quorum::Manifest> NewerThan(const quorum::Manifest& known,
   return offered;
 }
 
-// The first answer that tells of a writer which was heard within `silence` and has not left; nullptr
-// if none does. A living writer has streams to a write quorum, and every read quorum meets one of them.
-const quorum::Polled* HeardWriter(const std::vector<const quorum::Polled*>& answers,
-                                  Duration silence) {
-  const auto heard = std::ranges::find_if(answers, [&](const quorum::Polled* polled) {
-    return !polled->writer_left && polled->writer_silent_ms >= 0 &&
-           polled->writer_silent_ms < silence.millis();
-  });
-  return heard == answers.end() ? nullptr : *heard;
-}
-
 // `polled`: the answers of the first PG.
 absl::Status CheckMayFence(const OpeningOptions& options, const quorum::Manifest& known,
                            const std::vector<const quorum::Polled*>& polled) {
@@ -133,6 +122,7 @@ void OpeningRun::On(const OpeningTick&) {
   if (phase_ == Phase::kBackingOff && now_ >= resume_at_) {
     Enter(Phase::kPolling);
   }
+  if (phase_ == Phase::kConfirming && now_ >= resume_at_) Enter(Phase::kPollingAgain);
   for (Pg& pg : pgs_) {
     for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
       Member& member = pg.members[i];
@@ -172,7 +162,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Polled& polled) {
   }
   // What is complete is judged by the highest SCL of a read quorum: it needs members that still
   // hold all that they acknowledged. This one is asked again until its peers have refilled it.
-  if (phase_ == Phase::kPollingAgain && polled.damaged) {
+  if ((phase_ == Phase::kPollingAgain || ConfirmsNewest(options_)) && polled.damaged) {
     SOMETIMES(snapshot_leaves_out_a_damaged_segment);
     return;
   }
@@ -226,7 +216,11 @@ void OpeningRun::Enter(Phase phase) {
   timeout_.Restart(now_);
   poll_round_ = prng_.Next();
   pgs_.AskAnew();
-  for (Pg& pg : pgs_) pg.refills.Stop();
+  for (Pg& pg : pgs_) {
+    pg.refills.Stop();
+    if (phase != Phase::kPollingAgain) continue;
+    for (Member& member : pg.members) member.polled.reset();
+  }
 }
 
 // Contenders that keep outnumbering each other part by random pauses. Each pause may be twice as
@@ -251,6 +245,7 @@ void OpeningRun::Restart() {
   pgs_.StartWith(manifest_.pgs.front());
   pgs_.Stamp(manifest_);
   next_.reset();
+  snapshot_.reset();
   search_ = CommitSearch(options_.backtrack.value_or(Lsn()));
   offered_read_only_ = false;
 }
@@ -286,6 +281,7 @@ void OpeningRun::Advance() {
         AfterBegins();
         break;
       case Phase::kIdle:
+      case Phase::kConfirming:
       case Phase::kBackingOff:
       case Phase::kDone:
         break;
@@ -366,21 +362,8 @@ void OpeningRun::ChooseReadPoint() {
   const Geometry geometry = TakeNewest(manifests.front());
   if (geometry == Geometry::kOther) return StartOver();
   if (geometry == Geometry::kGrown) return;
-  // A power cut can lose the last VDL that a replayer reported, and earlier commits may be partial.
-  read_point_ = std::max(options_.at_least, manifest_.replication.complete_from);
-  for (Pg& pg : pgs_) {
-    for (Member& member : pg.members) {
-      if (!member.polled.has_value()) continue;
-      read_point_ = std::max(read_point_, member.polled->vdl_heard);
-    }
-  }
-  if (const quorum::ReplicationState& state = manifest_.replication; !state.is_primary()) {
-    read_point_ = state.is_readable() ? std::max(options_.at_least, state.complete_to) : Lsn();
-  }
-  Enter(Phase::kPollingAgain);
-  for (Pg& pg : pgs_) {
-    for (Member& member : pg.members) member.polled.reset();
-  }
+  snapshot_ = SnapshotSearch::Begin(options_, manifest_, PolledVolume(PolledPgs(pgs_)), now_);
+  snapshot_.has_value() ? Enter(Phase::kPollingAgain) : StartOver();
 }
 
 void OpeningRun::AfterSecondPolls() {
@@ -394,17 +377,16 @@ void OpeningRun::AfterSecondPolls() {
   }
   // After a demotion, the VDL that was heard may be a replayer's.
   if (!CheckWriter(manifest_.replication, first, manifest_.name).ok()) return StartOver();
-  std::vector<PolledVolume::Pg> polled;
-  for (const Pg& pg : pgs_) {
-    polled.push_back({&pg.membership, {}});
-    for (const Member& member : pg.members) {
-      polled.back().polled.push_back(member.polled.has_value() ? &*member.polled : nullptr);
-    }
+  auto verdict = snapshot_->Take(PolledVolume(PolledPgs(pgs_)), manifest_, now_);
+  if (const auto* failed = std::get_if<absl::Status>(&verdict)) return Fail(*failed);
+  if (const auto* again = std::get_if<SnapshotSearch::StartOver>(&verdict))
+    return again->at_once ? StartOverNow() : StartOver();
+  if (const auto* poll = std::get_if<SnapshotSearch::PollAgain>(&verdict)) {
+    if (poll->lacks_quorum) pgs_.WaitLongerForWriteQuorums();
+    resume_at_ = poll->at;
+    return Enter(Phase::kConfirming);
   }
-  auto snapshot = PolledVolume(std::move(polled)).ReadAt(read_point_);
-  if (!snapshot.has_value()) return StartOver();
-  snapshot->manifest = manifest_;
-  out_->push_back(*std::move(snapshot));
+  out_->push_back(std::get<OpenedReadOnly>(std::move(verdict)));
   Enter(Phase::kDone);
 }
 

@@ -30,6 +30,7 @@
 
 #include "absl/status/status.h"
 #include "backtrack/commit_search.h"
+#include "backtrack/newest_commit.h"
 #include "backtrack/volume_recovery.h"
 #include "quorum/base/core.h"
 #include "quorum/messages.h"
@@ -58,7 +59,9 @@ struct OpeningOptions {
   uint64_t lal = quorum::kMaxLal;  // no writer of this volume ever kept to more
   // kSnapshot: a read point that was offered before; the next one is never lower.
   Lsn at_least;
-  Duration writer_silence = Duration::Seconds(3);   // kAutomatic: heard within this = alive
+  Freshness freshness = Freshness::kBestEffort;     // kSnapshot
+  Lsn wanted = Lsn::Max();                          // kSnapshot: no later commit will be read
+  Duration writer_silence = kWriterSilence;         // kAutomatic: heard within this = alive
   Duration answer_grace = Duration::Millis(30);     // after a read quorum, wait this for the rest
   Duration retry_after = Duration::Millis(400);     // ask again what was not answered
   Duration read_only_after = Duration::Seconds(2);  // without write quorum: serve reads at VDL'
@@ -87,8 +90,8 @@ struct Opened {
 
 // The volume can be read at `read_point`, and not written. After sealing: a read quorum of every PG
 // promised and told what it holds, but no write quorum is there; the opening goes on and may still
-// become Opened. From a snapshot: the highest VDL that a read quorum of every PG had heard, and
-// what is complete for it by a second poll, so that no page is older than the read point says.
+// become Opened. From a snapshot: the newest durable commit (newest_commit.h), and what is complete
+// for it by a second poll, so that no page is older than the read point says.
 // A snapshot of a volume that is no primary is at its last complete state.
 struct OpenedReadOnly {
   EpochId epoch;        // what reads must claim
@@ -98,6 +101,10 @@ struct OpenedReadOnly {
   std::vector<quorum::PgPath> histories;  // per PG: that the read point lies on
   std::vector<Lsn> complete_to;           // per PG: the tail
   std::vector<std::vector<std::optional<Lsn>>> scls;
+  // Freshness::kBestEffort: commits up to here may have been acknowledged. None(): the read point
+  // includes all.
+  Lsn unconfirmed_to = {};
+  bool has_writer = false;  // it is not known with Freshness::kAnnounced
 };
 
 struct OpeningFailed {

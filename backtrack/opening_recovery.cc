@@ -17,9 +17,9 @@ namespace {
 
 const char* NameOf(OpeningPhase phase) {
   static constexpr const char* kNames[] = {
-      "not started",      "polling",   "polling again",          "sealing",
-      "taking inventory", "refilling", "looking for the commit", "beginning",
-      "backing off",      "done"};
+      "not started", "polling",          "polling again", "confirming",
+      "sealing",     "taking inventory", "refilling",     "looking for the commit",
+      "beginning",   "backing off",      "done"};
   return kNames[static_cast<int>(phase)];
 }
 
@@ -239,6 +239,7 @@ bool OpeningMember::HasAnswered(OpeningPhase phase) const {
     case OpeningPhase::kBeginning:
       return begun_scl.has_value();
     case OpeningPhase::kIdle:
+    case OpeningPhase::kConfirming:
     case OpeningPhase::kBackingOff:
     case OpeningPhase::kDone:
       return true;
@@ -251,7 +252,9 @@ std::optional<quorum::SegmentRequest> OpeningRun::NextFor(const Pg& pg,
   const Envelope to = EnvelopeFor(pg);
   const size_t index = pgs_.IndexOf(pg);
   if (phase_ == Phase::kPolling || phase_ == Phase::kPollingAgain) {
-    return quorum::Poll{to, poll_round_, options_.mode != OpenMode::kSnapshot};
+    quorum::Poll poll{to, poll_round_, options_.mode != OpenMode::kSnapshot};
+    poll.list_above_vdl = phase_ == Phase::kPolling && ConfirmsNewest(options_);
+    return poll;
   }
   if (member.unknown && !member.created) {
     const quorum::CreateSegment create{to, pg.membership, manifest_.page_size,
@@ -291,7 +294,7 @@ Envelope OpeningRun::EnvelopeFor(const Pg& pg) const {
 
 Instant OpeningRun::NextDeadline() const {
   if (phase_ == Phase::kIdle || phase_ == Phase::kDone) return Instant::Never();
-  if (phase_ == Phase::kBackingOff) return resume_at_;
+  if (phase_ == Phase::kBackingOff || phase_ == Phase::kConfirming) return resume_at_;
   Instant next = pgs_.NextDeadline();
   const bool offers = phase_ == Phase::kRefilling || phase_ == Phase::kBeginning;
   if (offers && !offered_read_only_) next = std::min(next, timeout_.deadline());

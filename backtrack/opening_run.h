@@ -17,6 +17,7 @@
 #include "backtrack/opening.h"
 #include "backtrack/pg_refills.h"
 #include "backtrack/quorum_timeout.h"
+#include "backtrack/snapshot_search.h"
 #include "quorum/base/prng.h"
 
 namespace hexad::backtrack {
@@ -25,6 +26,7 @@ enum class OpeningPhase {
   kIdle,
   kPolling,
   kPollingAgain,  // kSnapshot only
+  kConfirming,    // kSnapshot only: the pause before another poll
   kSealing,
   kInventory,
   kRefilling,
@@ -133,13 +135,13 @@ class OpeningRun {
   uint64_t poll_round_ = 0;       // drawn for each polling: only answers to it count
   std::optional<NewEpoch> next_;  // once the promises have told which history it continues
   CommitSearch search_{Lsn()};    // of a backtrack
-  Lsn read_point_;                // kSnapshot
-  std::set<NodeId> distrusted_;   // sources that failed: recovered without, where the rest suffices
-  bool provisional_ = false;  // `next_` comes from less than a write quorum (opening_evidence.h)
+  std::optional<SnapshotSearch> snapshot_;  // after its first poll
+  std::set<NodeId> distrusted_;  // sources that failed: recovered without, where the rest suffices
+  bool provisional_ = false;     // `next_` comes from less than a write quorum (opening_evidence.h)
   bool offered_read_only_ = false;
   LeaseWait lease_;  // of `next_`'s parent
   QuorumTimeout timeout_{options_};
-  Instant resume_at_;  // kBackingOff
+  Instant resume_at_;  // kBackingOff, kConfirming
   Duration pause_ = kFirstPause;
 };
 

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
 #include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/mount_flush.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
@@ -24,15 +23,7 @@ absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string
   const auto flushed = control::FlushMount(cluster, volume);
   if (!flushed.ok()) return flushed.status();
   if (!flushed->skipped.empty()) WarnOfUnflushedWrites(flushed->skipped);
-  if (!flushed->vdl.has_value()) return absl::OkStatus();
-  const Lsn vdl = *flushed->vdl;
-  return control::WaitUntil(
-      {"the nodes to learn of the flush", control::Millis(10'000), control::Command({"doctor"})},
-      [&]() -> absl::StatusOr<bool> {
-        const auto view = control::VolumeView::Of(cluster, volume);
-        if (!view.ok()) return view.status();
-        return Lsn(view->state().vdl()) >= vdl;
-      });
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -51,7 +42,7 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   if (absl::EqualsIgnoreCase(when, "now")) {
     absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);
     if (absl::IsCancelled(flushed)) return flushed;
-    // A snapshot must stay available without a write quorum.
+    // Without a write quorum, the writer still confirms what it has acknowledged.
     if (!flushed.ok()) WarnOfUnflushedWrites(flushed.message());
   }
   auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);

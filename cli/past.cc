@@ -31,6 +31,9 @@ absl::Status OutOfRange(control::VolumeView& view, const std::string& why) {
 }
 
 absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
+  if (lsn > view.state().vdl()) {
+    if (const auto newest = view.ConfirmNewest(); !newest.ok()) return newest.status();
+  }
   const v1::VolumeState& state = view.state();
   const std::string place = absl::StrCat("LSN ", Thousands(lsn));
   const v1::HistoryBranch* branch = BranchWith(state, lsn);

@@ -51,8 +51,19 @@
 
 namespace hexad::compute {
 
+using backtrack::Freshness;
+
 struct OpenOptions {
-  bool read_only = false;  // never fences: reads at the highest VDL that the segments know
+  // For a look at a volume's role, history or kind of contents, which must not wait for a commit.
+  static OpenOptions ForInspection(Duration timeout = Duration::Seconds(15)) {
+    OpenOptions options;
+    options.read_only = true;
+    options.freshness = Freshness::kBestEffort;
+    options.open_timeout = timeout;
+    return options;
+  }
+
+  bool read_only = false;  // fences no live writer, and reads at the newest commit: see `freshness`
   bool automatic = false;  // keep off while another writer is heard (UNAVAILABLE)
   Duration open_timeout = Duration::Seconds(15);
   // How long Commit holds back for back-pressure, and how long a commit may lack its quorum before
@@ -82,6 +93,9 @@ struct OpenOptions {
   // With `read_only`, without `follow`: the one LSN at which pages will be read. Both caches then hold
   // the pages as of that LSN, instead of the newest. A read elsewhere is INVALID_ARGUMENT.
   std::optional<Lsn> only_at = {};
+  // With `read_only`. By default the handle has every commit that was acknowledged before it was
+  // opened. If the writer died and no write quorum can confirm its last commit, Open is UNAVAILABLE.
+  Freshness freshness = Freshness::kConfirmed;
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -116,6 +130,9 @@ struct VolumeStatus {
   std::optional<CommitTime> epoch_began;  // if this process began it: before its first commit
   std::optional<FollowStatus> following = {};
   ReadStatistics reads = {};
+  // Of a read-only handle: its last poll could not confirm the commits between `vdl` and this LSN,
+  // which may have been acknowledged. None(): there are none, or Freshness::kAnnounced did not look.
+  Lsn unconfirmed_to = {};
 };
 
 // Counted since the volume was opened by this process.
@@ -335,7 +352,7 @@ struct CloneSpec {
   std::string parent;
   std::string name;                                   // the clone's
   backtrack::CloneTarget at = backtrack::CloneNow();  // where it leaves its parent
-  // A VDL of the parent that the caller knows of: what is durable by then is in a clone of "now".
+  // A VDL of the parent that the caller knows of, which the nodes then need not confirm.
   Lsn at_least;
 };
 

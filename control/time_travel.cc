@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -133,7 +132,7 @@ absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volum
   auto view = VolumeView::Of(cluster, volume);
   if (!view.ok()) return view.status();
   if (view->state().vdl() == 0) return false;
-  const auto first = view->ReadPage(0, 0);
+  const auto first = view->ReadPage(0, view->state().vdl());
   return first.ok() ? absl::StartsWith(first->data(), kFiles)
                     : absl::StatusOr<bool>(first.status());
 }
@@ -146,12 +145,9 @@ absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
     if (!flushed.ok()) return flushed.status();
     flush = *std::move(flushed);
   }
-  // A mount that was not flushed tells the nodes of its last sync within 15 ms.
-  const auto told = std::chrono::steady_clock::now() + Millis(20);
   // Where nobody can tell, cloning says why.
   const bool has_files =
       flush.vdl.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
-  if (has_files && !flush.vdl.has_value()) std::this_thread::sleep_until(told);
   const bool by_compute = !has_files && cluster.WriterState() == ProcessState::kUp;
   auto answer = by_compute ? cluster.client().CloneVolume(request, kClone)
                            : CloneHere(cluster, request, flush.vdl.value_or(Lsn()));

@@ -32,9 +32,7 @@ Story WhyNotPrimary(const quorum::ReplicationState& state, const std::string& vo
 
 absl::StatusOr<quorum::ReplicationState> ReadReplication(compute::Cluster& engine,
                                                          const std::string& volume) {
-  compute::OpenOptions options;
-  options.read_only = true;
-  options.open_timeout = Duration::Seconds(2);
+  auto options = compute::OpenOptions::ForInspection(Duration::Seconds(2));
   options.claim.term = 0;
   const auto opened = engine.Open(volume, options);
   if (!opened.ok()) return opened.status();

@@ -8,6 +8,7 @@
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/node_clocks.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 
@@ -54,8 +55,18 @@ absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::str
     view.state_ = *std::move(state);
     return view;
   }
-  if (absl::Status opened = view.OpenHere(volume); !opened.ok()) return opened;
+  const auto options = compute::OpenOptions::ForInspection(patience);
+  if (absl::Status opened = view.OpenHere(volume, options); !opened.ok()) return opened;
   return view;
+}
+
+absl::StatusOr<Lsn> VolumeView::ConfirmNewest() {
+  if (is_confirmed_) return Lsn(state_.vdl());
+  compute::OpenOptions options;
+  options.read_only = true;
+  if (absl::Status opened = OpenHere(std::string(state_.name()), options); !opened.ok())
+    return opened;
+  return Lsn(state_.vdl());
 }
 
 quorum::ReplicationState VolumeView::replication() const {
@@ -69,17 +80,24 @@ absl::StatusOr<int64_t> VolumeView::ClockOffsetUs() {
   return measured;
 }
 
-absl::Status VolumeView::OpenHere(const std::string& volume) {
-  auto engine = cluster_.ConnectEngine();
-  if (!engine.ok()) return engine.status();
-  engine_ = *std::move(engine);
-  compute::OpenOptions options;
-  options.read_only = true;
-  options.open_timeout = patience_;
+absl::Status VolumeView::OpenHere(const std::string& volume, const compute::OpenOptions& options) {
+  if (engine_ == nullptr) {
+    auto engine = cluster_.ConnectEngine();
+    if (!engine.ok()) return engine.status();
+    engine_ = *std::move(engine);
+  }
   auto opened = engine_->Open(volume, options);
   if (absl::IsNotFound(opened.status())) {
     return Failed(absl::StatusCode::kNotFound,
                   {absl::StrCat("there is no volume ", volume), "", Command({"volume", "list"})});
+  }
+  if (backtrack::IsUnconfirmed(opened.status())) {
+    std::string next = Command({"status"});
+    if (state_.vdl() != 0)
+      absl::StrAppend(&next, "; to read an older state, use --at ", state_.vdl());
+    return Failed(opened.status().code(),
+                  {absl::StrCat("the last commit of volume ", volume, " is not known"),
+                   std::string(opened.status().message()), next});
   }
   if (!opened.ok()) {
     return Failed(opened.status().code(),
@@ -87,8 +105,9 @@ absl::Status VolumeView::OpenHere(const std::string& volume) {
                    std::string(opened.status().message()), Command({"status"})});
   }
   volume_ = *std::move(opened);
-  const auto newest = volume_->PinReadPoint();  // asks the segments how far it is
   const compute::VolumeStatus status = volume_->Status();
+  is_confirmed_ = status.unconfirmed_to.IsNone();
+  state_.Clear();
   compute::Tell(status, &state_);
   compute::TellSteps(status, state_.mutable_history());
   return absl::OkStatus();
@@ -101,7 +120,11 @@ absl::StatusOr<v1::LocateAnswer> VolumeView::Locate(const v1::Target& target) {
     *request.mutable_target() = target;
     return cluster_.client().Locate(request, Millis(patience_.millis()));
   }
-  const auto around = volume_->Locate(TargetOf(target));
+  auto around = volume_->Locate(TargetOf(target));
+  if (around.ok() && !around->after.has_value() && !is_confirmed_ && !target.has_lsn()) {
+    if (const auto newest = ConfirmNewest(); !newest.ok()) return newest.status();
+    around = volume_->Locate(TargetOf(target));
+  }
   if (!around.ok()) return around.status();
   v1::LocateAnswer answer;
   if (around->before.has_value()) compute::Tell(*around->before, answer.mutable_before());
@@ -118,7 +141,7 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
     request.set_read_point(read_point);
     return cluster_.client().ReadPage(request, Millis(patience_.millis()));
   }
-  const Lsn at = read_point == 0 ? volume_->vdl() : Lsn(read_point);
+  ASSIGN_OR_RETURN(const Lsn at, read_point == 0 ? ConfirmNewest() : Lsn(read_point));
   const auto pinned = volume_->PinReadPointAt(at);
   if (!pinned.ok()) return pinned.status();
   auto read = volume_->ReadPage(PageNo(page), at);

@@ -32,7 +32,11 @@ class VolumeView {
   static absl::StatusOr<VolumeView> Of(const Cluster& cluster, const std::string& volume,
                                        Duration patience = Duration::Seconds(10));
 
+  // Its VDL may lack the last commits until ConfirmNewest has succeeded.
   const v1::VolumeState& state() const { return state_; }
+  // The newest commit, which is at or after every one that was acknowledged before Of. UNAVAILABLE,
+  // with --at as the way out, if the writer has died and too few nodes respond to confirm it.
+  absl::StatusOr<Lsn> ConfirmNewest();
   // The default if the compute writes the volume.
   quorum::ReplicationState replication() const;
   // ClockOffsetUs (node_clocks.h), measured at the first call.
@@ -45,7 +49,7 @@ class VolumeView {
  private:
   VolumeView(Cluster cluster, Duration patience)
       : cluster_(std::move(cluster)), patience_(patience) {}
-  absl::Status OpenHere(const std::string& volume);
+  absl::Status OpenHere(const std::string& volume, const compute::OpenOptions& options);
 
   Cluster cluster_;
   Duration patience_;
@@ -54,6 +58,7 @@ class VolumeView {
   // If this process has opened it.
   std::unique_ptr<compute::Cluster> engine_;
   std::shared_ptr<compute::Volume> volume_;
+  bool is_confirmed_ = true;
 };
 
 }  // namespace hexad::control

@@ -14,18 +14,22 @@ using quorum::InventoryRecord;
 using quorum::SegmentAnswer;
 using quorum::SegmentInventory;
 
-void InventoryToWire(const SegmentInventory& inventory, v1::InventoryTaken* out) {
-  out->set_scl(inventory.scl.value());
-  out->set_vdl_heard(inventory.vdl_heard.value());
-  out->set_tail_at_vdl(inventory.tail_at_vdl.value());
+void RecordsToWire(const std::vector<InventoryRecord>& records, v1::InventoryTaken* out) {
   Lsn before;
-  for (const InventoryRecord& record : inventory.records) {
+  for (const InventoryRecord& record : records) {
     out->add_lsn_steps(record.lsn.value() - before.value());
     out->add_volume_prev_back(record.lsn.value() - record.volume_prev.value());
     out->add_pg_prev_back(record.lsn.value() - record.pg_prev.value());
     out->add_is_cpl(record.is_cpl);
     before = record.lsn;
   }
+}
+
+void InventoryToWire(const SegmentInventory& inventory, v1::InventoryTaken* out) {
+  out->set_scl(inventory.scl.value());
+  out->set_vdl_heard(inventory.vdl_heard.value());
+  out->set_tail_at_vdl(inventory.tail_at_vdl.value());
+  RecordsToWire(inventory.records, out);
 }
 
 struct AnswerEncoder {
@@ -44,6 +48,7 @@ struct AnswerEncoder {
     wire->set_writer_left(in.writer_left);
     wire->set_lease_idle_ms(in.lease_idle_ms);
     if (in.lease_returned != EpochId()) ToWire(in.lease_returned, wire->mutable_lease_returned());
+    if (!in.above_vdl.empty()) RecordsToWire(in.above_vdl, wire->mutable_above_vdl());
     if (in.hold.has_value()) {
       wire->mutable_hold()->set_read_point(in.hold->read_point.value());
       wire->mutable_hold()->set_ttl_ms(in.hold->ttl_ms);
@@ -107,17 +112,14 @@ struct AnswerEncoder {
 };
 
 // Columns of one length, LSNs rising, back-links below their record.
-absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::InventoryTaken& wire) {
+absl::StatusOr<std::vector<InventoryRecord>> RecordsFromWire(const v1::InventoryTaken& wire) {
   const int count = wire.lsn_steps_size();
   if (wire.volume_prev_back_size() != count || wire.pg_prev_back_size() != count ||
       wire.is_cpl_size() != count) {
     return absl::InvalidArgumentError("inventory whose columns differ in length");
   }
-  SegmentInventory inventory;
-  inventory.scl = Lsn(wire.scl());
-  inventory.vdl_heard = Lsn(wire.vdl_heard());
-  inventory.tail_at_vdl = Lsn(wire.tail_at_vdl());
-  inventory.records.reserve(static_cast<size_t>(count));
+  std::vector<InventoryRecord> records;
+  records.reserve(static_cast<size_t>(count));
   uint64_t lsn = 0;
   for (int i = 0; i < count; ++i) {
     const uint64_t step = wire.lsn_steps(i);
@@ -132,9 +134,17 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::InventoryTaken& wi
       return absl::InvalidArgumentError(
           absl::StrCat("inventory whose record ", lsn, " does not link back"));
     }
-    inventory.records.push_back(
+    records.push_back(
         InventoryRecord{Lsn(lsn), Lsn(lsn - volume_back), Lsn(lsn - pg_back), wire.is_cpl(i)});
   }
+  return records;
+}
+
+absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::InventoryTaken& wire) {
+  auto records = RecordsFromWire(wire);
+  if (!records.ok()) return records.status();
+  SegmentInventory inventory{Lsn(wire.scl()), Lsn(wire.vdl_heard()), Lsn(wire.tail_at_vdl()),
+                             *std::move(records)};
   return quorum::InventoryTaken{from, std::move(inventory), FromWire(wire.history())};
 }
 
@@ -163,6 +173,9 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::Polled& wire) {
   if (wire.has_hold())
     polled.hold = quorum::ReadHold{Lsn(wire.hold().read_point()), wire.hold().ttl_ms()};
   if (auto status = KeepManifest(wire, polled.manifest); !status.ok()) return status;
+  auto records = RecordsFromWire(wire.above_vdl());
+  if (!records.ok()) return records.status();
+  polled.above_vdl = *std::move(records);
   return polled;
 }
 

@@ -335,7 +335,7 @@ struct Rough {
     return RoughBytesOf(in.history) + RoughBytesOf(in.manifest);
   }
   size_t operator()(const quorum::Polled& in) const {
-    return RoughBytesOf(in.begun) + RoughBytesOf(in.manifest);
+    return RoughBytesOf(in.begun) + RoughBytesOf(in.manifest) + 8 * in.above_vdl.size();
   }
   size_t operator()(const quorum::Promised& in) const {
     return RoughBytesOf(in.begun) + RoughBytesOf(in.manifest);

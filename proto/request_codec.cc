@@ -25,6 +25,7 @@ struct RequestEncoder {
   void operator()(const quorum::Poll& in) const {
     out->mutable_poll()->set_round(in.round);
     out->mutable_poll()->set_brief(in.brief);
+    out->mutable_poll()->set_list_above_vdl(in.list_above_vdl);
     out->mutable_poll()->set_lease(static_cast<v1::Poll::LeaseAction>(in.lease));
     if (!in.hold.has_value()) return;
     v1::ReadHold* hold = out->mutable_poll()->mutable_hold();
@@ -112,6 +113,7 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Poll& wire) {
     return absl::InvalidArgumentError("a lease action that this version does not know");
   }
   quorum::Poll poll{to, wire.round(), wire.brief(), static_cast<quorum::LeaseAction>(wire.lease())};
+  poll.list_above_vdl = wire.list_above_vdl();
   if (!wire.has_hold()) return poll;
   const v1::ReadHold& hold = wire.hold();
   if (static_cast<size_t>(hold.fallbacks_size()) > quorum::kMaxHoldFallbacks) {

@@ -79,6 +79,7 @@ struct Poll {
   bool brief = false;
   LeaseAction lease = LeaseAction::kNone;
   std::optional<ReadHold> hold = std::nullopt;  // replaces the last one with this `round`
+  bool list_above_vdl = false;
 };
 
 // An opening seals: promise to.epoch and refuse everything older. Answered by Promised.
@@ -174,6 +175,15 @@ struct Created {
   Envelope from;
 };
 
+// One record above the highest VDL a segment heard, as its inventory lists it.
+struct InventoryRecord {
+  Lsn lsn;
+  Lsn volume_prev;
+  Lsn pg_prev;
+  bool is_cpl = false;
+  friend bool operator==(const InventoryRecord&, const InventoryRecord&) = default;
+};
+
 struct Polled {
   Envelope from;                     // from.epoch: the highest promised
   PgPath begun;                      // the newest epoch it accepted; empty: asked briefly
@@ -188,6 +198,7 @@ struct Polled {
   uint32_t lease_idle_ms = 0;                   // it has echoed no renewal for at least this long
   EpochId lease_returned = EpochId();           // the newest epoch whose lease was returned here
   std::optional<ReadHold> hold = std::nullopt;  // the poll's, with the TTL granted; 0: refused
+  std::vector<InventoryRecord> above_vdl = {};  // if the poll asked: as an inventory of `begun`
 };
 
 struct Promised {
@@ -197,15 +208,6 @@ struct Promised {
   // The newest epoch of `begun` such that what lies before it is one and done with here
   // (docs/internals/forks.md, Short paths). EpochId() if there is none.
   EpochId settled = EpochId();
-};
-
-// One record above the highest VDL a segment heard, as its inventory lists it.
-struct InventoryRecord {
-  Lsn lsn;
-  Lsn volume_prev;
-  Lsn pg_prev;
-  bool is_cpl = false;
-  friend bool operator==(const InventoryRecord&, const InventoryRecord&) = default;
 };
 
 // One segment's answer, along the parent's path.

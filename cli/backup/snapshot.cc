@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "cli/backup/archive.h"
@@ -39,14 +38,8 @@ absl::StatusOr<Lsn> FlushForSnapshot(const RunningBackup& running) {
     std::cerr << "warning: the snapshot may lack unsynced writes: " << flush->skipped << "\n";
   }
   if (flush->vdl.has_value()) return *flush->vdl;
-  if (const auto open = control::OpenInCompute(cluster, volume); open.ok()) return Lsn(open->vdl());
-  // Any other writer tells the nodes of its last commit within 15 ms.
-  std::this_thread::sleep_for(control::Millis(20));
-  const auto view = control::VolumeView::Of(cluster, volume);
-  if (!view.ok()) return view.status();
-  std::cerr << "note: no writer of " << volume << " responds. If it has crashed, its last commits "
-            << "reach the backup only after it restarts\n";
-  return Lsn(view->state().vdl());
+  auto view = control::VolumeView::Of(cluster, volume);
+  return view.ok() ? view->ConfirmNewest() : view.status();
 }
 
 }  // namespace

@@ -11,8 +11,10 @@
 #include "cli/report.h"
 #include "control/base/explain.h"
 #include "control/upgrade.h"
+#include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 #include "replication/follow/site.h"
 #include "replication/store/aws_profile.h"
 
@@ -242,6 +244,16 @@ void PrintStartedBackup(const Session& session, const PlannedBackup& planned,
   }
 }
 
+// This also finishes an interrupted volume recovery, which the backup's follower cannot do.
+absl::Status ConfirmLastCommit(const launcher::JobCluster& cluster, const std::string& volume) {
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(cluster.cluster(), volume));
+  absl::Status confirmed = view.ConfirmNewest().status();
+  if (confirmed.ok()) return confirmed;
+  return control::Failed(confirmed.code(),
+                         {"cannot back up volume " + volume, control::StoryOf(confirmed).why,
+                          control::Command({"status"})});
+}
+
 }  // namespace
 
 absl::Status RunBackupStart(const Session& session, const BackupOptions& options) {
@@ -252,6 +264,7 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   if (!cluster.ok()) return cluster.status();
   const auto planned = PlanBackup(*cluster, options);
   if (!planned.ok()) return planned.status();
+  RETURN_IF_ERROR(ConfirmLastCommit(*cluster, options.volume));
   const backup::ArchiveLocation& location = planned->job.backup()->location;
   auto archive = OpenArchiveFor(*planned);
   if (!archive.ok()) return archive.status();

@@ -16,11 +16,13 @@ namespace {
 
 // The last commit that the backup must store; 0 if its volume is gone.
 absl::StatusOr<Lsn> LastCommitOf(const launcher::JobCluster& cluster, const control::JobSpec& job) {
-  const auto view = control::VolumeView::Of(cluster.cluster(), job.volume);
+  auto view = control::VolumeView::Of(cluster.cluster(), job.volume);
   if (absl::IsNotFound(view.status())) return Lsn();
   if (!view.ok()) return view.status();
   if (view->state().timeline() != job.timeline.value()) return Lsn();
-  return std::min(Lsn(view->state().vdl()), view->replication().complete_to);
+  const auto newest = view->ConfirmNewest();
+  if (!newest.ok()) return newest.status();
+  return std::min(*newest, view->replication().complete_to);
 }
 
 absl::Status Incomplete(const control::JobSpec& job, const std::string& why) {

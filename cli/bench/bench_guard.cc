@@ -132,10 +132,7 @@ absl::Status CheckBenchVolume(const launcher::Launcher& launcher, compute::Clust
   if (!writer.empty() && writer != launcher::kBench) {
     return VolumeInUse(name, writer == launcher::kCompute ? "the compute" : writer);
   }
-  compute::OpenOptions options;
-  options.read_only = true;
-  options.open_timeout = kInspectOpenTimeout;
-  const auto volume = cluster.Open(name, options);
+  const auto volume = cluster.Open(name, compute::OpenOptions::ForInspection(kInspectOpenTimeout));
   if (!volume.ok()) return volume.status();
   absl::Status primary = control::CheckPrimary((*volume)->Status().manifest.replication, name);
   return primary.ok() ? CheckHoldsOnlyBenchPages(**volume, name) : primary;

@@ -1,9 +1,7 @@
 #include "cli/servers/groups.h"
 
 #include <algorithm>
-#include <chrono>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -119,8 +117,6 @@ absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
   const std::vector<std::string> lsns = absl::StrSplit(target.text, '/');
   std::optional<v1::Target> at;  // one time for all, by one measurement of the clocks
   launcher::Lsns found;
-  // A mount tells the nodes of its last commit within 15 ms, and that of an idle shard may be missing.
-  std::this_thread::sleep_for(std::chrono::milliseconds(100));
   for (int index = 1; index <= group.count; ++index) {
     const bool is_list = IsLsnList(target.text) && std::ssize(lsns) == group.count;
     const std::string& text = lsns.at(is_list ? index - 1 : 0);

@@ -15,7 +15,6 @@
 #include "compute/sqlite/database_file.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/volume_view.h"
 #include "launcher/volumes.h"
 
@@ -23,9 +22,6 @@ namespace hexad::cli {
 namespace {
 
 using control::Failed;
-
-// Segments learn of a commit after the writer does.
-constexpr control::Millis kSegmentsHear{5'000};
 
 // A reader of its own: it needs the storage nodes only, and disturbs no writer.
 struct PastFile {
@@ -41,17 +37,12 @@ absl::StatusOr<PastFile> Open(const launcher::ClusterDir& dir, const std::string
   past.cluster = *std::move(cluster);
   compute::OpenOptions read_only;
   read_only.read_only = true;
+  read_only.only_at = read_point;
   const auto opened = past.cluster->Open(volume, read_only);
   if (!opened.ok()) return opened.status();
-  const control::Wait wait{"the storage nodes to hear of the newest commit", kSegmentsHear, ""};
-  const absl::Status found = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
-    auto database = compute::Database::AsOf(*opened, read_point);
-    if (absl::IsOutOfRange(database.status()) && read_point > (*opened)->vdl()) return false;
-    if (!database.ok()) return database.status();
-    past.file = std::make_unique<compute::DatabaseFile>(*std::move(database));
-    return true;
-  });
-  if (!found.ok()) return found;
+  auto database = compute::Database::AsOf(*opened, read_point);
+  if (!database.ok()) return database.status();
+  past.file = std::make_unique<compute::DatabaseFile>(*std::move(database));
   return past;
 }
 
@@ -82,7 +73,7 @@ absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::strin
                                   const std::string& at) {
   auto view = control::VolumeView::Of(launcher.cluster(), volume);
   if (!view.ok()) return view.status();
-  if (at.empty()) return Lsn(view->state().vdl());
+  if (at.empty()) return view->ConfirmNewest();
   const auto read_point = ReadPointOf(*view, at);
   if (read_point.ok()) return Lsn(*read_point);
   if (control::ExitCodeOf(read_point.status()) == control::ExitCode::kUsage) {

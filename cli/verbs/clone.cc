@@ -108,6 +108,7 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
       session.Print({{"name", options.name}, {"parent", options.volume}, {"dry_run", true}});
     return absl::OkStatus();
   }
+  if (!request.has_target()) RETURN_IF_ERROR(parent->ConfirmNewest().status());
   absl::StatusOr<uint64_t> lsn = parent->state().vdl();
   if (request.has_target()) {
     lsn = request.target().has_lsn() ? request.target().lsn() : ReadPointOf(*parent, options.at);

@@ -66,8 +66,9 @@ absl::StatusOr<v1::ReadPagesAnswer> Read(control::VolumeView& view, const PageOp
 
 absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std::string& volume) {
   auto view = control::VolumeView::Of(launcher.cluster(), volume);
-  if (!view.ok() || view->state().vdl() == 0) return view.status();
-  const auto first = view->ReadPage(0, 0);
+  const auto newest = view.ok() ? view->ConfirmNewest() : view.status();
+  if (!newest.ok() || newest->IsNone()) return newest.status();
+  const auto first = view->ReadPage(0, newest->value());
   if (!first.ok()) return first.status();
   const bool is_sql = first->data().starts_with("SQLite format 3");
   if (!is_sql && !first->data().starts_with(dynamodb::kTablesMagic)) return absl::OkStatus();

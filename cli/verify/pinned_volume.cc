@@ -28,9 +28,7 @@ absl::StatusOr<PinnedVolume> PinVolume(launcher::Launcher& launcher, const std::
   if (!cluster.ok()) return cluster.status();
   PinnedVolume pinned;
   pinned.cluster = *std::move(cluster);
-  compute::OpenOptions read_only;
-  read_only.read_only = true;
-  auto volume = pinned.cluster->Open(name, read_only);
+  auto volume = pinned.cluster->Open(name, compute::OpenOptions::ForInspection());
   if (!volume.ok()) return CannotOpen(name, volume.status());
   pinned.volume = *std::move(volume);
   pinned.view = pinned.volume->PinReadPoint();

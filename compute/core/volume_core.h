@@ -188,6 +188,7 @@ struct VolumeCoreOptions {
   AzId zone = {};           // whose nodes serve its reads; empty: the nearest
   // OpenOptions::only_at. REQUIRES: it is opened as a snapshot, and is no replica.
   std::optional<Lsn> only_at = {};
+  backtrack::Freshness freshness = backtrack::Freshness::kConfirmed;  // of a snapshot
 };
 
 class VolumeCore {
@@ -243,6 +244,8 @@ class VolumeCore {
   EpochId epoch() const { return epoch_; }               // that reads claim
   bool sealed() const { return sealed_; }
   Lsn vdl() const { return vdl_; }
+  Lsn unconfirmed_to() const { return unconfirmed_to_; }  // see backtrack::OpenedReadOnly
+  backtrack::Freshness freshness() const { return options_.freshness; }
   const quorum::Manifest& manifest() const { return manifest_; }
   const backtrack::Opening* opening() const { return opening_.get(); }
   const quorum::VolumeWriter* writer() const { return writer_.get(); }
@@ -370,6 +373,7 @@ class VolumeCore {
   Lsn issued_to_;          // kSucceeding: the highest LSN issued under it
   Lsn vdl_;
   uint64_t tenure_ = 0;
+  Lsn unconfirmed_to_;
   Instant snapshot_at_;
   // Per PG: in kReadOnly, and in kSucceeding once the opening offered to read only.
   std::vector<Lsn> read_only_complete_to_;

@@ -38,6 +38,11 @@ void VolumeCore::StartOpening(Instant now, Effects& out) {
   opening.claim = replayed ? quorum::RoleClaim::Of(manifest_.replication) : options_.claim;
   opening.lal = options_.lal;
   if (mode_ == OpenMode::kSnapshot) opening.at_least = vdl_;
+  // Reads wait for a later poll, so that one must not wait for a commit.
+  opening.freshness = options_.freshness;
+  if (opened_once_ && opening.freshness == backtrack::Freshness::kConfirmed)
+    opening.freshness = backtrack::Freshness::kBestEffort;
+  opening.wanted = options_.only_at.value_or(Lsn::Max());
   if (backtrack_.has_value()) moved_ = true;
   opening_ = std::make_unique<backtrack::Opening>(std::move(opening));
   FeedOpening(backtrack::OpeningStart{}, now, out);
@@ -272,6 +277,7 @@ void VolumeCore::Got(backtrack::OpenedReadOnly& opened, Instant now, Effects& ou
   // A segment that holds everything up to the read point is complete whatever came after it.
   for (Lsn& tail : read_only_complete_to_) tail = std::min(tail, vdl_);
   snapshot_at_ = now;
+  unconfirmed_to_ = opened.unconfirmed_to;
   RestartReads({epoch_, sealed_, vdl_, !first && vdl_ == before, std::move(opened.scls)}, out);
   if (mode_ == OpenMode::kSnapshot) {
     reason_ = "opened read-only";

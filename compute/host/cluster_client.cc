@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "backtrack/live_writer.h"
 #include "compute/host/cache_options.h"
 #include "compute/host/clone_run.h"
 #include "compute/host/lease_return.h"
@@ -175,6 +176,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   options.at_least = spec.at_least;
   options.seed = RandomNumber();
   CloneOutcome made = RunClone(nodes_, options);
+  if (FinishRecovery(spec.parent, made.status)) made = RunClone(nodes_, options);
   if (!made.status.ok()) {
     if (made.remains.has_value()) Forget(spec.name, options.timeline, made.remains->pgs);
     return made.status;
@@ -351,8 +353,13 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   OpenOptions cached = options;
   if (cache_.has_value() && (!options.read_only || options.follow))
     ApplyCacheSettings(*cache_, cached);
-  const auto host = std::make_shared<VolumeHost>(nodes_, *entry, std::move(cached));
-  if (const absl::Status status = host->Open(); !status.ok()) return status;
+  auto host = std::make_shared<VolumeHost>(nodes_, *entry, cached);
+  absl::Status opened = host->Open();
+  if (FinishRecovery(name, opened)) {
+    host = std::make_shared<VolumeHost>(nodes_, *entry, std::move(cached));
+    opened = host->Open();
+  }
+  if (!opened.ok()) return opened;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   std::shared_ptr<Volume> volume(host.get(), [host](Volume*) { host->Close(); });
   if (options.read_only && !options.claim.term.has_value()) {
@@ -365,6 +372,15 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (may.ok()) may = RecordUse(registers_, *entry);
   if (!may.ok()) return may;
   return volume;
+}
+
+bool ClusterClient::FinishRecovery(const std::string& name, const absl::Status& read_error) {
+  if (!backtrack::NeedsRecovery(read_error)) return false;
+  OpenOptions writer;
+  writer.automatic = true;
+  // A writer that has just come has finished it. After another error, `read_error` says more.
+  const absl::Status recovered = Open(name, writer).status();
+  return recovered.ok() || backtrack::IsLiveWriter(recovered);
 }
 
 absl::Status ClusterClient::ReturnLease(const std::string& name, EpochId epoch) {

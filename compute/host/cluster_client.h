@@ -42,6 +42,8 @@ class ClusterClient final : public Cluster {
   // Deletes what a failed creation may have left. REQUIRES: the timeline will never get the name.
   void Forget(const std::string& name, TimelineId timeline,
               const std::vector<quorum::Membership>& pgs);
+  // Runs a volume recovery if only that can end the error. True: read again.
+  bool FinishRecovery(const std::string& name, const absl::Status& read_error);
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
   // FAILED_PRECONDITION unless the nodes serve ReadLog.

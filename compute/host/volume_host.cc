@@ -35,6 +35,7 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   core.is_replica = options.follow;
   core.zone = options.zone;
   core.only_at = options.only_at;
+  core.freshness = options.freshness;
   return core;
 }
 

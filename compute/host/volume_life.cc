@@ -120,8 +120,8 @@ absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& t
   return Backtracked{wait->ended.forked_at, wait->ended.first_left, wait->ended.newest_left};
 }
 
-// A hint, as every VDL that is told; without it a read-only opening right after this writer's end
-// would not see its last commits until somebody opens the volume for writing.
+// Without it, a reader would need a write quorum to confirm the last commits, and they would not
+// expire until somebody opens the volume for writing.
 void VolumeHost::LetLastVdlBeTold() {
   {
     Turn turn(*this);

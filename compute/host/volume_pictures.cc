@@ -35,6 +35,7 @@ VolumeStatus VolumeHost::Status() const {
   status.sealed = core.sealed();
   if (begun_.first.number != 0 && begun_.first == status.epoch) status.epoch_began = begun_.second;
   status.vdl = status.vcl = status.last_issued = core.vdl();
+  status.unconfirmed_to = core.unconfirmed_to();
   status.manifest = core.manifest();
   status.history = core.history();
   status.reason = core.reason();

@@ -22,10 +22,7 @@ ReadGate::Position GatePositionOf(const VolumeStatus& status) {
 
 // A read-only open polls a read quorum, which intersects the write quorum of every backtrack.
 absl::StatusOr<ReadGate::Position> SurveyQuorum(Cluster& cluster, const quorum::Manifest& volume) {
-  OpenOptions options;
-  options.read_only = true;
-  options.open_timeout = kSurveyTimeout;
-  const auto seen = cluster.Open(volume.name, options);
+  const auto seen = cluster.Open(volume.name, OpenOptions::ForInspection(kSurveyTimeout));
   if (!seen.ok()) return seen.status();
   const VolumeStatus status = (*seen)->Status();
   if (status.manifest.timeline == volume.timeline) return GatePositionOf(status);

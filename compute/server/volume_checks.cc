@@ -34,10 +34,7 @@ absl::Status CheckHoldsNoFiles(const std::string& name, Volume& volume) {
 }
 
 absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& name) {
-  OpenOptions look;
-  look.read_only = true;
-  look.open_timeout = kLookTimeout;
-  return cluster_.Open(name, look);
+  return cluster_.Open(name, OpenOptions::ForInspection(kLookTimeout));
 }
 
 absl::Status VolumeChecks::CheckHoldsNoFiles(const std::string& name) {

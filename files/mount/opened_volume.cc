@@ -59,17 +59,13 @@ absl::StatusOr<int> LockEpochFile(const OpenSpec& spec) {
 
 bool WasOurs(Cluster& cluster, const OpenSpec& spec, const std::string& epoch) {
   if (epoch.empty()) return false;
-  OpenOptions look;
-  look.read_only = true;
-  const auto seen = cluster.Open(spec.volume, look);
+  const auto seen = cluster.Open(spec.volume, OpenOptions::ForInspection());
   return seen.ok() && TextOf((*seen)->Status().epoch) == epoch;
 }
 
 // Asked before its writer is fenced. Where nobody can tell now, the mount finds out later.
 absl::Status CheckHoldsFiles(Cluster& cluster, const std::string& volume) {
-  OpenOptions look;
-  look.read_only = true;
-  const auto seen = cluster.Open(volume, look);
+  const auto seen = cluster.Open(volume, OpenOptions::ForInspection());
   if (!seen.ok()) return absl::OkStatus();
   const auto view = (*seen)->PinReadPoint();
   const auto first = (*seen)->ReadPage(PageNo(0), view->read_point());
@@ -169,10 +165,8 @@ void WriteEpoch(int file, EpochId epoch) {
 absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending) {
   const VolumeStatus status = opened.volume->Status();
   if (status.mode != VolumeMode::kFenced) return ending;
-  OpenOptions look;
-  look.read_only = true;
-  look.open_timeout = Duration::Seconds(1);
-  const auto seen = opened.cluster->Open(status.name, look);
+  const auto seen =
+      opened.cluster->Open(status.name, OpenOptions::ForInspection(Duration::Seconds(1)));
   if (!seen.ok()) return ending;
   const absl::Status role =
       quorum::CheckWriter((*seen)->Status().manifest.replication, {}, status.name);

@@ -27,7 +27,8 @@ constexpr control::Millis kTablesTimeout{20'000};
 // False if it is empty and can be formatted.
 absl::StatusOr<bool> HasTables(const Launcher& launcher, const std::string& volume) {
   ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), volume));
-  const bool is_empty = view.state().vdl() == 0;
+  ASSIGN_OR_RETURN(const Lsn newest, view.ConfirmNewest());
+  const bool is_empty = newest.IsNone();
   if (is_empty && view.state().page_size() == dynamodb::kTablePageBytes &&
       !FindServerSpec(launcher, volume).ok())
     return false;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
+#include "control/volume_view.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -30,19 +31,13 @@ absl::Status CheckMajorVersion(const std::string& engine, const std::string& ver
        engine == "postgres" ? "--upgrade 18" : "--upgrade 11.8, for example"});
 }
 
-// A reader's VDL can lack the last commits of a mount that was killed. A writer recovers them.
-absl::StatusOr<uint64_t> RecoverLastCommit(const Launcher& launcher, const std::string& name) {
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  compute::OpenOptions options;
-  options.automatic = true;  // it fences no mount of the user
-  absl::StatusOr<std::shared_ptr<compute::Volume>> volume;
-  const absl::Status opened = control::WaitUntil(
-      {"volume " + name, control::Millis(20'000), "", launcher.options().interrupted},
-      [&]() -> absl::StatusOr<bool> { return (volume = engine->Open(name, options)).ok(); });
-  if (opened.ok()) return (*volume)->vdl().value();
-  return control::Failed(opened.code(),
+absl::StatusOr<uint64_t> FindLastCommit(const Launcher& launcher, const std::string& name) {
+  auto view = control::VolumeView::Of(launcher.cluster(), name);
+  const absl::StatusOr<Lsn> newest = view.ok() ? view->ConfirmNewest() : view.status();
+  if (newest.ok()) return newest->value();
+  return control::Failed(newest.status().code(),
                          {"the server is stopped, but the upgrade has not begun",
-                          std::string(volume.status().message()), control::Command({"status"})});
+                          control::StoryOf(newest.status()).why, control::Command({"status"})});
 }
 
 // The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
@@ -73,7 +68,7 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   const control::UpgradeSpec interrupted =
       FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).upgrade;
   RETURN_IF_ERROR(site.stop(launcher, request.engine, request.volume));
-  ASSIGN_OR_RETURN(const uint64_t lsn, RecoverLastCommit(launcher, request.volume));
+  ASSIGN_OR_RETURN(const uint64_t lsn, FindLastCommit(launcher, request.volume));
   launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", lsn));
   request.upgrade = {version, lsn};
   absl::Status upgraded = site.serve(launcher, request).status();

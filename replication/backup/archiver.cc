@@ -237,7 +237,7 @@ class Archiver {
   bool IsImageDue() {
     wants_full_image_ = options_.wants_full_image() || wants_full_image_;
     // A stored position counts only once the follower has checked it against the volume.
-    is_following_ = is_following_ || reader_->state().caught_up_at.has_value();
+    is_following_ = is_following_ || reader_->state().is_at_end;
     if (!is_following_) return false;
     if (!progress_.has_base || wants_full_image_ || options_.settings() != image_settings_)
       return true;

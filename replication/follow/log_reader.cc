@@ -36,7 +36,7 @@ std::optional<Event> LogReader::Next(Instant deadline) {
 
 LogReader::State LogReader::state() const {
   const absl::MutexLock lock(&mutex_);
-  return {core_.CaughtUpAt(), core_.Describe(), core_.buffered_bytes()};
+  return {core_.CaughtUpAt(), core_.Describe(), core_.buffered_bytes(), core_.IsAtEnd()};
 }
 
 }  // namespace hexad::follow

@@ -22,6 +22,7 @@ class LogReader {
     std::optional<Instant> caught_up_at;  // Follower::CaughtUpAt
     std::string waiting_for;
     size_t buffered_bytes = 0;
+    bool is_at_end = false;
   };
 
   virtual ~LogReader() = default;

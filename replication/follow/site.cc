@@ -44,8 +44,7 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenVolume(Site& site, const st
 }
 
 absl::StatusOr<quorum::Manifest> Inspect(Site& site, const std::string& name) {
-  compute::OpenOptions options;
-  options.read_only = true;
+  auto options = compute::OpenOptions::ForInspection();
   options.claim.term = 0;
   const auto volume = OpenVolume(site, name, TimelineId(), std::move(options));
   if (!volume.ok()) return volume.status();

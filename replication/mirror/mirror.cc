@@ -155,7 +155,7 @@ class MirrorRun {
     absl::Status status = tracker_.Update(*reader_, /*all_stored=*/!unpublished_);
     if (status.ok()) status = replayer_.CheckOpen();
     if (!status.ok()) return status;
-    if (log_hold_.has_value() && reader_->state().caught_up_at.has_value()) log_hold_.reset();
+    if (log_hold_.has_value() && reader_->state().is_at_end) log_hold_.reset();
     options_.report(tracker_.progress());
     return absl::OkStatus();
   }

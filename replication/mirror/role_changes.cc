@@ -59,8 +59,7 @@ absl::Status ConfirmPrimary(Site& site, const Manifest& seen) {
 // An interrupted attempt may have made this clone already.
 absl::StatusOr<bool> IsCloneAtLastCommit(Site& site, const std::string& name,
                                          const Manifest& demoted) {
-  compute::OpenOptions options;
-  options.read_only = true;
+  auto options = compute::OpenOptions::ForInspection();
   options.claim.term = 0;
   const auto clone = follow::OpenVolume(site, name, TimelineId(), std::move(options));
   if (!clone.ok()) return clone.status();

@@ -49,6 +49,11 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
     polled.manifest = timeline.manifest;
   }
   polled.damaged = timeline.log.is_damaged();
+  if (request.list_above_vdl) {
+    // Without a list, the reader takes the SCL for a commit that it must confirm.
+    auto inventory = timeline.log.Inventory(timeline.log.begun());
+    if (inventory.ok()) polled.above_vdl = std::move(inventory->records);
+  }
   if (timeline.writer_heard != Instant::Never()) {
     polled.writer_silent_ms = (now - timeline.writer_heard).millis();
     polled.writer_left = !timeline.writer_conn.has_value();
@@ -382,7 +387,7 @@ void SegmentOpenings::Done(AfterBegin& then, SegmentOutlet& out) {
     begun.geometry_epoch = timeline.manifest->geometry_epoch;
     begun.retained_from = timeline.manifest->retained_from;
   }
-  out.Emit(Reply{then.conn, std::move(begun)});
+  out.Emit(Reply{then.conn, begun});
 }
 
 }  // namespace hexad::storage_node

@@ -5,6 +5,7 @@
 
 #include "tests/sim/checkers/bounds.h"
 #include "tests/sim/checkers/freshness.h"
+#include "tests/sim/checkers/newest.h"
 #include "tests/sim/checkers/pages.h"
 #include "tests/sim/checkers/trackers.h"
 #include "tests/sim/history.h"
@@ -146,6 +147,31 @@ TEST(Freshness, RefusesASnapshotAboveEveryVdl) {
   WriteFirst(h, History::kAll);
   Offer(h, 8, 103);
   EXPECT_THAT(h.failure(), HasSubstr("above every VDL"));
+}
+
+TEST(Freshness, AcceptsAConfirmedCommitOnlyOnAWriteQuorum) {
+  const auto verdict = [](std::vector<NodeIndex> nodes) {
+    auto h = Of<FreshnessChecker>();
+    WriteFirst(h, std::move(nodes));
+    const quorum::Path& history = h.path().path;
+    h.Tell(
+        ReadPointOffered{8, history.epoch(), Lsn(103), true, &history, /*only_announced=*/false});
+    return h.failure();
+  };
+  EXPECT_EQ(verdict({0, 1, 2, 3}), "accepted");
+  EXPECT_THAT(verdict({0, 1, 2}), HasSubstr("above every VDL"));
+}
+
+TEST(Newest, OwesWhatWasAcknowledgedBeforeTheReaderAsked) {
+  History h([](const auto&) { return std::make_unique<NewestChecker>(); });
+  WriteFirst(h, History::kAll);
+  h.Tell(NewestAsked{8});
+  h.Vdl(1, 1, 103);
+  h.Tell(NewestShown{8, Lsn()});
+  EXPECT_EQ(h.failure(), "accepted");
+  h.Tell(NewestAsked{8});
+  h.Tell(NewestShown{8, Lsn()});
+  EXPECT_THAT(h.failure(), HasSubstr("103 was acknowledged before it asked"));
 }
 
 TEST(Freshness, RefusesAReadPointThatGoesBack) {

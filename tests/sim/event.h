@@ -83,6 +83,18 @@ struct ReadPointOffered {
   Lsn read_point;
   bool snapshot = false;
   const quorum::Path* history = nullptr;  // that the read point lies on
+  bool only_announced = true;             // it does not look for commits above the heard VDL
+};
+
+// A snapshot or a clone begins to look for the newest commit.
+struct NewestAsked {
+  uint64_t reader = 0;  // its process, or the clone's timeline
+};
+
+// It has found this one, and does not doubt it.
+struct NewestShown {
+  uint64_t reader = 0;
+  Lsn commit;
 };
 
 // The lowest read point that a process holds open, as it tells its writer; None(): it holds none.
@@ -415,7 +427,7 @@ struct Event
                    FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
                    FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
                    LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused,
-                   SpreadProposed, NamePeeked> {
+                   SpreadProposed, NamePeeked, NewestAsked, NewestShown> {
   using variant::variant;
 };
 

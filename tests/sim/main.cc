@@ -101,9 +101,11 @@ struct Arguments {
   bool quiet = false;
   bool no_minimize = false;
   bool baseline = false;
+  bool announced_only = false;
 
   SimOptions Vary(SimOptions options) const {
     options.is_baseline = baseline;
+    if (baseline || announced_only) options.freshness = backtrack::Freshness::kAnnounced;
     return baseline ? options : DrawLevelAndQuorum(std::move(options));
   }
 };
@@ -268,7 +270,9 @@ int Main(int argc, char** argv) {
   app.add_option("--point", arguments.point, "run only this crash point and print its events");
   app.add_option("--traces", arguments.traces, "write each seed and its trace hash to this file");
   app.add_flag("--baseline", arguments.baseline,
-               "run at level 2 with 4 of 6, where the known seeds of old bugs were found");
+               "level 2, 4 of 6 and --announced-only, where the seeds of old bugs were found");
+  app.add_flag("--announced-only", arguments.announced_only,
+               "readers take the VDL that the nodes have heard, and confirm no later commit");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare the traces");
   app.add_flag("--quiet", arguments.quiet, "print the result without the events");
   app.add_flag("--no-minimize", arguments.no_minimize, "do not look for the shortest fault plan");

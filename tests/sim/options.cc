@@ -378,7 +378,8 @@ std::string WorkloadArgument(const SimOptions& options) {
 }  // namespace
 
 std::string SimOptions::LoadArgument() const {
-  return WorkloadArgument(*this) + (is_baseline ? "--baseline " : "");
+  if (is_baseline) return WorkloadArgument(*this) + "--baseline ";
+  return WorkloadArgument(*this) + (only_announced() ? "--announced-only " : "");
 }
 
 std::string SimOptions::Arguments() const { return absl::StrCat(LoadArgument(), "--seed ", seed); }

@@ -38,6 +38,8 @@ struct SimOptions {
   // History ages during a shorter outage. The default is longer than any run.
   Duration min_outage = Duration::Seconds(1'000'000);
   bool is_baseline = false;  // asked for with --baseline
+  // Of snapshots, followers and clones. kAnnounced, with --announced-only, keeps older known seeds.
+  backtrack::Freshness freshness = backtrack::Freshness::kConfirmed;
 
   size_t nodes = 6;
   uint32_t pages_per_pg = 8;
@@ -74,6 +76,7 @@ struct SimOptions {
   std::vector<uint32_t> fault_weights;  // by FaultKind
   size_t fragile = 0;  // so many nodes may lose what they have stored, one after the other
 
+  bool only_announced() const { return freshness == backtrack::Freshness::kAnnounced; }
   size_t spare_copies() const { return copies - write; }
   bool bounds_space() const { return level >= storage_node::kBoundedSpaceLevel; }
 

@@ -130,6 +130,8 @@ void SimCloner::Make() {
   making_.name = absl::StrCat("clone-", started_);
   making_.seed = prng_.Next();
   making_.give_up_after = Duration::Seconds(10);
+  making_.freshness = parent_.freshness;
+  TellParentOfNewest(NewestAsked{making_.timeline.value()});
   core_ = std::make_unique<backtrack::Clone>(making_);
   process_.Start();
   Step(backtrack::CloneStart{});
@@ -141,6 +143,13 @@ void SimCloner::Make() {
     fabric_.scheduler().After(kOrphanAge, [this, orphan = making_.timeline] { Drop(orphan, {}); });
     End();
   });
+}
+
+void SimCloner::TellParentOfNewest(const Event& event) {
+  if (making_.freshness == backtrack::Freshness::kAnnounced) return;
+  if (!std::holds_alternative<backtrack::CloneNow>(making_.at)) return;
+  const TimelineId parent = making_.parent.timeline;
+  parent == kVolume ? tell_(event) : tell_(OfClone{parent, &event});
 }
 
 void SimCloner::Step(const backtrack::CloneInput& input) {
@@ -171,6 +180,7 @@ void SimCloner::Made(const backtrack::Cloned& cloned) {
   const LiveClone clone{AsNamed(cloned.manifest), cloned.forked_at.lsn};
   tell_(
       CloneMade{making_.timeline, making_.parent.timeline, &cloned.manifest, cloned.forked_at.lsn});
+  TellParentOfNewest(NewestShown{making_.timeline.value(), cloned.forked_at.lsn});
   last_parent_ = making_.parent.timeline;
   const auto use = [this, clone](const quorum::Manifest&) {
     if (!clone.forked_at.IsNone()) clones_.push_back(clone);

@@ -77,6 +77,7 @@ class SimCloner : public StreamOwner {
   std::optional<Origin> DrawOrigin();
   void MakeLater();
   void Make();
+  void TellParentOfNewest(const Event& event);  // if it is a clone of "now"
   void Step(const backtrack::CloneInput& input);
   void Take(const backtrack::CloneEffect& effect);
   void Made(const backtrack::Cloned& cloned);

@@ -68,6 +68,7 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
   core.mark_every = options_.mark_every;
   core.min_outage = options_.min_outage;
   core.hold_ttl = kSimHoldTtl;
+  core.freshness = options_.freshness;
   core.seed = prng_.Next();
   if (options_.leases.has_value() && open.mode != OpenMode::kSnapshot) {
     lease_ = std::make_unique<SimLease>(fabric_, *this, *options_.leases, prng_.Next());
@@ -81,6 +82,7 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
     volume_->pages().UseCacheFile(cache_file_->tuning());
   }
   if (open.backtrack.has_value()) tell_(BacktrackAsked{id_, *open.backtrack});
+  if (open.mode == OpenMode::kSnapshot && !only_announced()) tell_(NewestAsked{id_});
   Step(open);
   fabric_.Dial(self_, process_, *this);
   StartClients(open.mode);
@@ -238,8 +240,13 @@ void SimCompute::On(const compute::TenureBegan& began) { tell_(EpochOpened{id_, 
 void SimCompute::On(const compute::ReadsRestart& restart) {
   if (restart.scls.empty()) return;
   const bool snapshot = core().mode() == OpenMode::kSnapshot;
-  tell_(ReadPointOffered{id_, restart.epoch, restart.vdl, snapshot, &core().history()->path});
+  tell_(ReadPointOffered{id_, restart.epoch, restart.vdl, snapshot, &core().history()->path,
+                         only_announced()});
   if (!snapshot) return;
+  if (!only_announced()) {
+    if (core().unconfirmed_to().IsNone()) tell_(NewestShown{id_, restart.vdl});
+    tell_(NewestAsked{id_});  // the next poll begins later
+  }
   process_.After(kSnapshotPause, [this] { Step(compute::AskAgain{}); });
 }
 

@@ -59,6 +59,7 @@ struct ComputeOptions {
   Duration mark_every = compute::RetentionMarks::kShortestStep;
   Duration min_outage = compute::QuorumWatch::kGrace;
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
+  backtrack::Freshness freshness = backtrack::Freshness::kConfirmed;
 };
 
 class SimCompute : public StreamOwner {
@@ -109,6 +110,8 @@ class SimCompute : public StreamOwner {
   void OnAnswer(NodeIndex node, quorum::SegmentAnswer answer) override;
 
  private:
+  bool only_announced() const { return options_.freshness == backtrack::Freshness::kAnnounced; }
+
   // --- the core (sim_compute.cc)
   void Step(const compute::VolumeInput& input);
   void CarryOut(const compute::PagedVolume::Effects& effects);

@@ -129,6 +129,7 @@ ComputeOptions World::MakeComputeOptions() const {
   compute.has_cache_file = options_.has_cache_file;
   compute.mark_every = options_.mark_every;
   compute.min_outage = options_.min_outage;
+  compute.freshness = options_.freshness;
   return compute;
 }
 

@@ -93,7 +93,13 @@ void Follower::On(const quorum::NodeAnswered& answered, Instant now, Effects& ou
     if (const auto around = locating_->lookup.Result()) Located(around->before, now, out);
   } else if (phase_ == Phase::kReading) {
     if (part != nullptr && part->news.has_value()) Hear(*part, now);
-    for (const quorum::Boxcar& boxcar : fetcher_.Take(answered, now)) merger_->Add(boxcar);
+    const bool watches_tail =
+        !options_.only_announced && snapshot_->manifest.replication.is_primary();
+    const EpochId head = snapshot_->histories.front().path.epoch();
+    for (const quorum::Boxcar& boxcar : fetcher_.Take(answered, now)) {
+      merger_->Add(boxcar);
+      if (watches_tail && boxcar.header.epoch == head) tail_.OnLog(boxcar.header.last_lsn, now);
+    }
   }
 }
 
@@ -105,6 +111,9 @@ void Follower::Survey(Instant now, Effects& out) {
   wants_survey_ = false;
   backtrack::OpeningOptions options;
   options.mode = backtrack::OpenMode::kSnapshot;
+  options.freshness = options_.only_announced ? backtrack::Freshness::kAnnounced
+                                              : backtrack::Freshness::kBestEffort;
+  if (tail_.is_in_doubt()) options.answer_grace = options.retry_after;  // for a slow fourth node
   options.named = named_;
   options.known = fetcher_.Memberships();
   options.seed = prng_.Next();
@@ -148,6 +157,7 @@ void Follower::Surveyed(backtrack::OpenedReadOnly snapshot, Instant now, Effects
     merger_.reset();
     survey_pause_ = kShortestSurveyPause;
   }
+  tail_.OnSurvey(snapshot, /*epoch_is_new=*/!is_same, now);
   const bool is_retained = position_.has_value() && position_->lsn >= manifest.retained_from;
   snapshot_ = std::move(snapshot);
   heard_at_ = now;
@@ -266,6 +276,7 @@ void Follower::Hear(const quorum::LogPart& part, Instant now) {
   if (part.from.epoch > epoch || part.news->pg_count > fetcher_.pg_count()) wants_survey_ = true;
   if (part.from.epoch != epoch || on_branch_) return;
   vdl_ = std::max(vdl_, part.news->vdl_heard);
+  tail_.OnVdl(vdl_, now);
   heard_at_ = now;
 }
 
@@ -281,6 +292,12 @@ Lsn Follower::limit() const {
 
 Instant Follower::SearchAt() const {
   return progress_at_ + (options_.head_only ? kReplicaHoleGrace : kHoleGrace);
+}
+
+// A follower that is behind reads on first.
+Instant Follower::TailSurveyAt() const {
+  if (on_branch_ || merger_->merged_to() < limit()) return Instant::Never();
+  return std::max(tail_.survey_at(), next_survey_);
 }
 
 // None() if no record is missing, or the consumer has enough to do.
@@ -308,6 +325,10 @@ void Follower::Read(Instant now, Effects& out) {
   const bool at_limit = merger_->merged_to() >= limit();
   if (fetcher_.IsLost() || (at_limit && vdl_ > limit())) wants_survey_ = true;
   if (wants_survey_ && now >= next_survey_) return Survey(now, out);
+  if (now >= TailSurveyAt()) {
+    SOMETIMES(follower_surveys_log_above_the_vdl);
+    return Survey(now, out);
+  }
   fetcher_.Ask({.vdl = vdl_,
                 .missing_below = MissingBelow(),
                 .has_room = buffered_bytes() < options_.buffer_bytes,
@@ -357,7 +378,7 @@ Instant Follower::NextDeadline() const {
   if (phase_ == Phase::kSurveying) return next_survey_;
   if (phase_ == Phase::kLocating) return locating_->until;
   if (read_is_due_) return next_read_;
-  Instant next = fetcher_.NextDeadline();
+  Instant next = std::min(fetcher_.NextDeadline(), TailSurveyAt());
   if (wants_survey_) next = std::min(next, next_survey_);
   if (!fetcher_.is_searching() && !MissingBelow().IsNone()) {
     next = std::min(next, SearchAt());
@@ -365,10 +386,14 @@ Instant Follower::NextDeadline() const {
   return next;
 }
 
+bool Follower::IsAtEnd() const {
+  return phase_ == Phase::kReading && !on_branch_ && !wants_survey_ && !has_event() &&
+         merger_->merged_to() >= limit();
+}
+
 std::optional<Instant> Follower::CaughtUpAt() const {
-  const bool is_current = phase_ == Phase::kReading && !on_branch_ && !wants_survey_ &&
-                          !has_event() && merger_->merged_to() >= limit();
-  return is_current ? std::optional(heard_at_) : std::nullopt;
+  if (!IsAtEnd() || tail_.is_in_doubt()) return std::nullopt;
+  return std::min(heard_at_, tail_.complete_until());
 }
 
 size_t Follower::buffered_bytes() const {
@@ -382,6 +407,10 @@ std::string Follower::Describe() const {
   }
   if (phase_ == Phase::kLocating) {
     return absl::StrCat("looking up LSN ", locating_->position.lsn.value());
+  }
+  if (tail_.is_in_doubt()) {
+    return absl::StrCat("waiting for a writer or a write quorum to confirm the commits up to LSN ",
+                        tail_.highest().value());
   }
   if (!fetcher_.is_searching()) return "";
   return absl::StrCat("looking for the log after LSN ", merger_->merged_to().value());

@@ -5,7 +5,8 @@
 //   [surveying] ------------> [locating] -------------------------> [reading]
 //       ^      \_____________________ the position is known _______/   |
 //       +--------------------------------------------------------------+
-//          a newer epoch or PG; members that do not answer; a hole that no member fills
+//          a newer epoch or PG; members that do not answer; a hole that no member fills;
+//          log that stays above the VDL (tail_watch.h)
 //
 // It locates a commit to check a stored position, and before each jump.
 //
@@ -29,6 +30,7 @@
 #include "compute/follow/core/log_fetcher.h"
 #include "compute/follow/core/log_merger.h"
 #include "compute/follow/core/route.h"
+#include "compute/follow/core/tail_watch.h"
 #include "quorum/base/prng.h"
 
 namespace hexad::follow {
@@ -44,7 +46,8 @@ struct FollowerOptions {
   // backtrack has undone, and jumps to the newest state if its position was undone. Positions are not
   // looked up: `from` is trusted, and that of a jump has no time. See Follower::TakeSnapshot.
   bool head_only = false;
-  AzId zone = {};  // prefer its members; empty: none
+  AzId zone = {};               // prefer its members; empty: none
+  bool only_announced = false;  // it does not look for the last commits of a writer that died
 };
 
 struct FollowerTick {};  // REQUIRES: the first input
@@ -66,8 +69,10 @@ class Follower {
   bool has_event() const { return !events_.empty(); }
   // REQUIRES: has_event().
   Event TakeEvent(Instant now, Effects& out);
-  // When a segment last reported no commit beyond the events that were taken; nothing if some are
-  // not taken, or known to be missing.
+  // All commits that it knows to be durable were taken.
+  bool IsAtEnd() const;
+  // When the volume last had no acknowledged commit beyond the events that were taken; nothing if
+  // some are not taken, or may be missing.
   std::optional<Instant> CaughtUpAt() const;
   size_t buffered_bytes() const;
   // What it waits for, for people; empty while it reads.
@@ -117,6 +122,7 @@ class Follower {
   Lsn limit() const;
   Lsn MissingBelow() const;
   Instant SearchAt() const;
+  Instant TailSurveyAt() const;
 
   const quorum::Manifest named_;
   const FollowerOptions options_;
@@ -143,7 +149,8 @@ class Follower {
   LogFetcher fetcher_;
   std::optional<LogMerger> merger_;
   bool on_branch_ = false;
-  Lsn vdl_;              // on the merger's history
+  Lsn vdl_;  // on the merger's history
+  TailWatch tail_;
   Instant heard_at_;     // a segment last reported its VDL
   Instant progress_at_;  // the chain last moved, or nothing was missing
   Instant next_read_;

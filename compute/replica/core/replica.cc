@@ -75,6 +75,7 @@ void Replica::Start(const VolumeCore& core, Instant now, Sends& sends) {
   options.buffer_bytes = options.max_commit_bytes = options_.max_backlog_bytes;
   options.request_bytes = options_.request_bytes;
   options.head_only = true;
+  options.only_announced = core.freshness() == backtrack::Freshness::kAnnounced;
   options.zone = options_.zone;
   follower_.emplace(core.named(), options, options_.seed);
   follower_->Step(follow::FollowerTick{}, now, sends);

@@ -29,6 +29,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenForBases(Cluster& cluster,
                                                      const files::OpenSpec& spec) {
   OpenOptions options = files::OptionsWithCaches(spec);
   options.read_only = options.follow = true;
+  options.freshness = compute::Freshness::kAnnounced;  // the standby gets the rest as WAL
   options.reader_name = spec.reader_name;
   auto volume = cluster.Open(spec.volume, options);
   if (!absl::IsFailedPrecondition(volume.status())) return volume;
@@ -83,10 +84,7 @@ absl::StatusOr<Snapshot> Snapshots::OpenBase(std::shared_ptr<const ReadView> vie
 // Through a new handle, because an open one may answer from an earlier poll.
 absl::Status Snapshots::Check() {
   if (backtracked_) return absl::OkStatus();
-  OpenOptions options;
-  options.read_only = true;
-  options.open_timeout = kPollTimeout;
-  const auto volume = cluster_->Open(name_, options);
+  const auto volume = cluster_->Open(name_, OpenOptions::ForInspection(kPollTimeout));
   if (!volume.ok()) return volume.status();
   const auto history = HistoryIn((*volume)->Status());
   if (!history.ok()) return history.status();

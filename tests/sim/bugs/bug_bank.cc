@@ -65,10 +65,11 @@ std::vector<Bug> ReadBugs(const fs::path& folder, const std::vector<std::string>
 }
 
 // What a bug's program is run with, under the load that its text names. Only a bug that names a
-// `level` needs more than the baseline, whose seeds stay put when later levels change.
+// `level` or a `freshness` needs more than the baseline, whose seeds stay put when those change.
 std::string Program(const fs::path& program, const Bug& bug) {
   const auto load = bug.fields.find("load");
-  const char* const variant = bug.fields.contains("level") ? "" : " --baseline";
+  const char* variant = bug.fields.contains("level") ? " --announced-only" : " --baseline";
+  if (bug.fields.contains("freshness")) variant = "";
   return program.string() + variant + (load == bug.fields.end() ? "" : " --" + load->second);
 }
 

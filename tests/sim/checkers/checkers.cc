@@ -25,6 +25,7 @@
 #include "tests/sim/checkers/manifest.h"
 #include "tests/sim/checkers/membership.h"
 #include "tests/sim/checkers/names.h"
+#include "tests/sim/checkers/newest.h"
 #include "tests/sim/checkers/one_writer.h"
 #include "tests/sim/checkers/opening_quorum.h"
 #include "tests/sim/checkers/pages.h"
@@ -71,6 +72,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<BacktracksChecker>());
   all.push_back(std::make_unique<ReadQuorumChecker>(disks));
   all.push_back(std::make_unique<FreshnessChecker>(disks));
+  all.push_back(std::make_unique<NewestChecker>());
   all.push_back(std::make_unique<PageChecker>(std::make_shared<ReferenceVolume>(4096)));
   all.push_back(std::move(clones));
   all.push_back(std::make_unique<GcFloorChecker>());

@@ -16,6 +16,7 @@
 #include "tests/sim/checkers/freshness.h"
 #include "tests/sim/checkers/gave_up.h"
 #include "tests/sim/checkers/gc_floor.h"
+#include "tests/sim/checkers/newest.h"
 #include "tests/sim/checkers/one_writer.h"
 #include "tests/sim/checkers/pages.h"
 #include "tests/sim/checkers/volume_meta.h"
@@ -60,6 +61,7 @@ ClonesChecker::Checkers ClonesChecker::CheckersOf(
   all.push_back(std::make_unique<DurabilityChecker>(root));
   all.push_back(std::make_unique<BacktracksChecker>(root));
   all.push_back(std::make_unique<FreshnessChecker>(disks));
+  all.push_back(std::make_unique<NewestChecker>());
   all.push_back(std::make_unique<PageChecker>(std::move(reference)));
   all.push_back(std::make_unique<GcFloorChecker>(root));
   all.push_back(std::make_unique<GaveUpChecker>());

@@ -12,7 +12,7 @@ void FreshnessChecker::See(const Event& event) {
     mtrs_.emplace(issued->commit, issued->first);
   } else if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     highest_vdl_ = std::max(highest_vdl_, moved->vdl);
-    last_vdls_[moved->epoch] = moved->vdl;
+    last_vdls_[moved->epoch] = std::max(last_vdls_[moved->epoch], moved->vdl);
   } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
     OnOpened(*opened->start);
   } else if (const auto* offered = std::get_if<ReadPointOffered>(&event)) {
@@ -35,6 +35,19 @@ void FreshnessChecker::OnOpened(const quorum::WriterStart& start) {
 
 bool FreshnessChecker::EndsAnMtr(Lsn lsn) const { return lsn == begins_at_ || mtrs_.contains(lsn); }
 
+bool FreshnessChecker::IsOnWriteQuorums(Lsn commit, const quorum::Path& history) const {
+  for (auto mtr = mtrs_.upper_bound(highest_vdl_); mtr != mtrs_.upper_bound(commit); ++mtr) {
+    if (!history.Visible(history.timeline(), mtr->first)) continue;
+    for (Lsn lsn = mtr->second; lsn <= mtr->first; lsn = lsn.Next()) {
+      const SeenBoxcar* boxcar = disks_->Holding(lsn);
+      if (boxcar == nullptr || !disks_->memberships()->IsWriteQuorum(boxcar->pg, boxcar->written)) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
 void FreshnessChecker::OnOffered(const ReadPointOffered& offered) {
   const auto [at, is_first] = readers_.try_emplace(offered.reader);
   Reader& reader = at->second;
@@ -47,9 +60,14 @@ void FreshnessChecker::OnOffered(const ReadPointOffered& offered) {
   Expect(EndsAnMtr(read_point), "process ", offered.reader, " reads at ", read_point.value(),
          ", which is not the end of an MTR");
   if (offered.snapshot && read_point > begins_at_) {
-    Expect(read_point <= std::max(highest_vdl_, disks_->highest_fork()), "process ", offered.reader,
-           " takes a snapshot at ", read_point.value(),
+    const bool was_vdl = read_point <= std::max(highest_vdl_, disks_->highest_fork());
+    Expect(was_vdl || (!offered.only_announced && IsOnWriteQuorums(read_point, *offered.history)),
+           "process ", offered.reader, " takes a snapshot at ", read_point.value(),
            ", above every VDL: ", highest_vdl_.value());
+    if (!was_vdl) {
+      Lsn& last_vdl = last_vdls_[offered.history->EpochOf(read_point).value_or(offered.epoch)];
+      last_vdl = std::max(last_vdl, read_point);
+    }
     // A replica that was paused still applies the durable commits that it had received.
     const bool has_expired =
         read_point < retained_.from() && read_point <= last_vdls_[offered.history->epoch()];

@@ -4,16 +4,17 @@
 //     consistency point: the end of an MTR.
 //   - A snapshot's read point was a VDL: told by a writer, or the fork of an epoch that some disk
 //     keeps (an opening refills a write quorum before it asks anybody to begin, so what a Begin
-//     says is true even if the opening never ends). So every later history holds it, too, or one
-//     of its branches, until that expires.
+//     says is true even if the opening never ends). Or the snapshot has confirmed it, and then a
+//     write quorum has synced all its records. So every later history holds it, too, or one of its
+//     branches, until that expires.
 //   - A snapshot shows at least where the newest epoch started that had opened before it began to
 //     ask: that epoch has begun at a write quorum, which meets every read quorum. It began to ask
 //     after its last answer, so what had opened by then counts. (I9: so what a backtrack has left
 //     is not shown any more.)
 //
-// No more is promised (docs/internals/protocol.md, Reading): a snapshot may be older than what was
-// acknowledged, a writer that was replaced goes on reading at its own VDL, and what an opening
-// offers to readers before it has begun may be cut off by the next one.
+// I33 says which acknowledged commits a snapshot must have. No more is promised
+// (docs/internals/protocol.md, Reading): a writer that was replaced goes on reading at its own VDL,
+// and what an opening offers to readers before it has begun may be cut off by the next one.
 #pragma once
 
 #include <map>
@@ -41,6 +42,8 @@ class FreshnessChecker : public Checker {
   void OnOpened(const quorum::WriterStart& start);
   void OnOffered(const ReadPointOffered& offered);
   bool EndsAnMtr(Lsn lsn) const;
+  // Are all records above the highest VDL, up to this commit, on a write quorum?
+  bool IsOnWriteQuorums(Lsn commit, const quorum::Path& history) const;
 
   struct Reader {
     Lsn read_point;

@@ -89,7 +89,7 @@ class BackupRun {
     const auto add = [&all]<class T>(std::unique_ptr<T> checker) {
       return static_cast<T*>(all.emplace_back(std::move(checker)).get());
     };
-    followed_ = add(std::make_unique<FollowedChecker>());
+    followed_ = add(std::make_unique<FollowedChecker>(ConfirmingCopies(options_)));
     jumps_ = add(std::make_unique<JumpsChecker>(followed_->model(), KeepsLog(options_)));
     bounds_ = add(std::make_unique<FollowerBoundsChecker>());
     restorable_ = add(std::make_unique<RestorableChecker>(*followed_, *jumps_, keep_));

@@ -6,6 +6,7 @@
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
 #include "quorum/base/prng.h"
+#include "quorum/log/boxcar.h"
 #include "quorum/log/compressed_payload.h"
 #include "tests/sim/reference.h"
 
@@ -62,7 +63,32 @@ void CommitModel::See(const Event& event) {
     timelines_[made->timeline].parent = made->parent;
     timelines_[made->timeline].forked_at = made->forked_at;
   }
+  if (const auto* persisted = std::get_if<BatchPersisted>(&event)) Count(*persisted);
   See(kVolume, event);
+}
+
+void CommitModel::Count(const BatchPersisted& persisted) {
+  if (!confirming_copies_.has_value()) return;
+  for (const auto& op : persisted.batch->ops) {
+    const auto* put = std::get_if<storage_node::PutBoxcar>(&op);
+    if (put == nullptr) continue;
+    Timeline& timeline = timelines_[put->timeline];
+    std::set<NodeIndex>& disks = timeline.disks[put->first_lsn];
+    if (!disks.insert(persisted.node).second || std::ssize(disks) != *confirming_copies_) continue;
+    const quorum::Boxcar boxcar = quorum::DecodeBoxcar(put->bytes).value();
+    quorum::RecordCursor cursor(boxcar);
+    for (quorum::RecordView record; cursor.Next(record);)
+      timeline.on_enough_disks.insert(record.lsn);
+  }
+}
+
+bool CommitModel::IsOnEnoughDisks(const ModelCommit& commit) const {
+  for (const ModelCommit* at = &commit; at->fate == ModelCommit::Fate::kIssued; at = at->parent) {
+    for (Lsn lsn = at->first; lsn <= at->lsn; lsn = lsn.Next()) {
+      if (!Of(at->timeline).on_enough_disks.contains(lsn)) return false;
+    }
+  }
+  return true;
 }
 
 void CommitModel::See(TimelineId id, const Event& event) {
@@ -91,6 +117,7 @@ void CommitModel::Add(TimelineId id, const MtrIssued& issued) {
       issued.epoch < timeline.opened ? ModelCommit::Fate::kAnnulled : ModelCommit::Fate::kIssued;
   ModelCommit& commit = timeline.commits[issued.commit] = {
       id, issued.commit, issued.epoch, issued.time, fate, head, 0, head->pages};
+  commit.first = issued.first;
   commit.most_log_bytes = (issued.commit.value() - issued.first.value() + 1) * kMostRecordOverhead;
   for (const PageWrite& write : *issued.writes) {
     commit.pages.Apply(write);
@@ -140,7 +167,7 @@ const std::map<Lsn, ModelCommit>& CommitModel::CommitsOf(TimelineId timeline) co
 
 bool CommitModel::MayBeDurable(const ModelCommit& commit) const {
   if (commit.fate != ModelCommit::Fate::kIssued) return commit.fate == ModelCommit::Fate::kDurable;
-  return Of(commit.timeline).begun > commit.epoch;
+  return Of(commit.timeline).begun > commit.epoch || IsOnEnoughDisks(commit);
 }
 
 const ModelCommit* CommitModel::ClientCommitWith(uint64_t digest) const {

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,10 +52,16 @@ struct ModelCommit {
   size_t most_log_bytes = 0;
   ModelPages pages;
   bool is_time_fixed = false;
+  Lsn first = {};  // its first record
 };
 
 class CommitModel {
  public:
+  // `confirming_copies`: a commit is also durable once so many disks have synced its log and all
+  // before it. Nothing: readers rely on the writer's VDL.
+  explicit CommitModel(std::optional<int> confirming_copies = std::nullopt)
+      : confirming_copies_(confirming_copies) {}
+
   void See(const Event& event);
   // A writer adjusts its clock's time, and no event tells the result. The first call sets it.
   void FixTime(const ModelCommit& commit, CommitTime time);
@@ -62,7 +70,8 @@ class CommitModel {
   const ModelCommit* Find(TimelineId timeline, Lsn lsn) const;
   // Its own, by LSN.
   const std::map<Lsn, ModelCommit>& CommitsOf(TimelineId timeline) const;
-  // Its writer has said so, or a volume recovery that may have found it has begun an epoch.
+  // Its writer has said so, a volume recovery that may have found it has begun an epoch, or enough
+  // disks have it.
   bool MayBeDurable(const ModelCommit& commit) const;
   bool WasBacktracked(TimelineId timeline) const { return Of(timeline).backtracked; }
   // The commit of kClientId that has these pages, or the empty volume; null if there is none.
@@ -79,13 +88,18 @@ class CommitModel {
     EpochId begun;
     EpochId opened;
     bool backtracked = false;
+    std::map<Lsn, std::set<NodeIndex>> disks;  // by a boxcar's first LSN
+    std::set<Lsn> on_enough_disks;             // records
   };
 
   const Timeline& Of(TimelineId timeline) const;
   void See(TimelineId id, const Event& event);
   void Add(TimelineId id, const MtrIssued& issued);
   void Open(TimelineId id, const quorum::WriterStart& start);
+  void Count(const BatchPersisted& persisted);
+  bool IsOnEnoughDisks(const ModelCommit& commit) const;
 
+  const std::optional<int> confirming_copies_;
   const ModelCommit empty_ = {};
   const Timeline unknown_ = {};
   std::map<TimelineId, Timeline> timelines_;

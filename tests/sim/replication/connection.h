@@ -29,6 +29,8 @@ struct SimCluster {
   std::deque<Endpoint> far;  // in the other region
   Duration distance;
   int partitions = 0;  // that cut off the other region now
+
+  bool only_announced() const { return core.freshness == backtrack::Freshness::kAnnounced; }
 };
 
 // Where an actor reaches a cluster from.

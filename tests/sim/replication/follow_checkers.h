@@ -16,6 +16,9 @@ namespace hexad::sim {
 // I21: each position is a durable commit, and the log or image that leads to it gives its pages.
 class FollowedChecker : public Checker {
  public:
+  explicit FollowedChecker(std::optional<int> confirming_copies = std::nullopt)
+      : model_(confirming_copies) {}
+
   std::string name() const override { return "I21 followed"; }
   // It feeds the model, so it must come before the other checkers that read it.
   void See(const Event& event) override;

@@ -51,7 +51,7 @@ class MirrorRun {
   Prng prng_;
   Verdict verdict_;
   Scheduler scheduler_;
-  FollowedChecker followed_;
+  FollowedChecker followed_{ConfirmingCopies(options_)};
   JumpsChecker jumps_{followed_.model(), /*log_is_kept=*/false};
   FollowerBoundsChecker bounds_;
   MirroredChecker mirrored_{followed_.model()};
@@ -316,6 +316,7 @@ void MirrorRun::Await(const std::function<std::string()>& what, const std::funct
 }
 
 void MirrorRun::Tell(const Event& event) {
+  if (std::holds_alternative<BatchPersisted>(event)) return followed_.See(event);
   ++verdict_.events;
   const Event& own = *std::get<OfClone>(event).event;
   if (const auto* moved = std::get_if<VdlMoved>(&own)) scheduler_.Trace(moved->vdl.value());

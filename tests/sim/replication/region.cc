@@ -13,6 +13,7 @@ compute::VolumeCoreOptions VolumeOptionsOf(const SimOptions& options) {
   core.mark_every = options.mark_every;
   core.min_outage = options.min_outage;
   core.hold_ttl = kSimHoldTtl;
+  core.freshness = options.freshness;
   return core;
 }
 
@@ -34,8 +35,12 @@ Region::Region(Scheduler& scheduler, const SimOptions& options, Narrator say, ui
   }
   FabricOptions fabric = options.fabric;
   fabric.seed = prng_.Next();
-  fabric_ = std::make_unique<Fabric>(scheduler, std::move(nodes), 2 * kEndpointsPerSide, fabric,
-                                     [&scheduler](const Event& e) { scheduler.Trace(e.index()); });
+  const auto tell = [this](const Event& event) {
+    scheduler_.Trace(event.index());
+    if (std::holds_alternative<BatchPersisted>(event)) cluster_.tell(event);
+  };
+  fabric_ =
+      std::make_unique<Fabric>(scheduler, std::move(nodes), 2 * kEndpointsPerSide, fabric, tell);
   cluster_.fabric = fabric_.get();
   cluster_.core = VolumeOptionsOf(options);
   cluster_.tell = [](const Event&) {};

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,11 @@ namespace hexad::sim {
 
 // The sizes and times of a seed's volumes.
 compute::VolumeCoreOptions VolumeOptionsOf(const SimOptions& options);
+
+// For CommitModel.
+inline std::optional<int> ConfirmingCopies(const SimOptions& options) {
+  return options.only_announced() ? std::nullopt : std::optional(static_cast<int>(options.write));
+}
 
 class Region {
  public:

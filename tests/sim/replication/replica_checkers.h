@@ -16,6 +16,9 @@ namespace hexad::sim {
 // own commit's pages, and only while the applied commit descends from it.
 class ReplicaChecker : public Checker {
  public:
+  explicit ReplicaChecker(std::optional<int> confirming_copies = std::nullopt)
+      : model_(confirming_copies) {}
+
   std::string name() const override { return "I27 replica"; }
   void See(const Event& event) override { model_.See(event); }
 

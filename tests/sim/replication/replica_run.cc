@@ -77,7 +77,7 @@ class ReplicaRun {
 
   World::Checkers MakeCheckers() {
     World::Checkers all = AllCheckers(options_);
-    auto pages = std::make_unique<ReplicaChecker>();
+    auto pages = std::make_unique<ReplicaChecker>(ConfirmingCopies(options_));
     auto bounds = std::make_unique<ReplicaBoundsChecker>();
     checker_ = pages.get();
     bounds_ = bounds.get();
@@ -169,8 +169,8 @@ class ReplicaRun {
     scheduler().Trace(core.vdl().value());
     const quorum::Path* const history = &core.history()->path;
     world_.TellOfOwnProcess(ReadPointOffered{reader.id, core.epoch(), core.vdl(), false, history});
-    world_.TellOfOwnProcess(
-        ReadPointOffered{++last_reader_, core.epoch(), core.vdl(), true, history});
+    world_.TellOfOwnProcess(ReadPointOffered{++last_reader_, core.epoch(), core.vdl(), true,
+                                             history, options_.only_announced()});
   }
 
   // Empty if it is at the newest commit, says so, and can read every page there.

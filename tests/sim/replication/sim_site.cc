@@ -71,8 +71,10 @@ std::optional<uint64_t> SumOfLives(Fabric& fabric) {
 
 std::shared_ptr<follow::LogReader> SimSite::Follow(const compute::VolumeEntry& volume,
                                                    const follow::FollowerOptions& options) {
+  follow::FollowerOptions varied = options;
+  varied.only_announced = access_.cluster.only_announced();
   return std::make_shared<SiteLogReader>(
-      access_, follow::Follower(volume.NamedManifest(), options, Random()));
+      access_, follow::Follower(volume.NamedManifest(), varied, Random()));
 }
 
 absl::Status SimSite::ReachNames() {
@@ -137,6 +139,7 @@ absl::StatusOr<compute::ClonedVolume> SimSite::Clone(const compute::CloneSpec& s
   options.timeline = TimelineId(Random());
   options.name = spec.name;
   options.at_least = spec.at_least;
+  options.freshness = access_.cluster.core.freshness;
   options.seed = Random();
   const auto cloned = SiteClone(access_, std::move(options)).Run();
   if (!cloned.ok()) return cloned.status();

@@ -102,6 +102,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     core.reader_name = options_.reader_name;
     core.is_replica = options_.follow;
     core.only_at = options_.only_at;
+    if (!cluster().only_announced()) core.freshness = options_.freshness;
     core.seed = actor().prng().Next();
     return core;
   }

@@ -137,6 +137,10 @@ TEST_F(CloneTest, ARestoredVolumeIsCompleteEvenIfNoSegmentHeardItsLastVdl) {
   snapshot.Up(kAll).Run([&] { return snapshot.read_only.has_value(); });
   EXPECT_EQ(snapshot.read_only.value().read_point, Lsn(9));
   EXPECT_EQ(Make(CloneNow()).forked_at.lsn, Lsn(9));
+  options.freshness = Freshness::kAnnounced;
+  OpeningDrive announced(cluster, options);
+  announced.Up(kAll).Run([&] { return announced.read_only.has_value(); });
+  EXPECT_EQ(announced.read_only.value().read_point, Lsn(9));
 }
 
 TEST_F(CloneTest, SeesExactlyTheParentAtTheFork) {

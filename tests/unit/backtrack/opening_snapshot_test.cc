@@ -132,7 +132,7 @@ TEST(OpeningSnapshot, ABacktrackHalfWayIsNotTheVolumesHistory) {
   OpeningOptions back = w.cluster.Options(3);
   back.backtrack = w.first;
   OpeningDrive opening(w.cluster, back);
-  std::vector<NodeId> begun = {w.cluster.N(5)};
+  const std::vector<NodeId> begun = {w.cluster.N(5)};
   opening.Through([&](const quorum::Send& send) -> std::optional<OpeningCluster::Answers> {
     const bool begins = std::holds_alternative<quorum::Begin>(send.request);
     const bool reaches = std::find(begun.begin(), begun.end(), send.node) != begun.end();
@@ -145,11 +145,13 @@ TEST(OpeningSnapshot, ABacktrackHalfWayIsNotTheVolumesHistory) {
     drive.Up(up).Run([&] { return drive.read_only.has_value(); }, Duration::Seconds(2));
     return drive.read_only.has_value() ? std::optional(drive.read_only->read_point) : std::nullopt;
   };
-  EXPECT_EQ(read_at({5, 6, 1, 2}), w.second) << "three lack it: it has not begun";
+  // Its recovery has also found the commit after `second`, and copied it to a write quorum.
+  EXPECT_EQ(read_at({5, 6, 1, 2}), w.second.Next()) << "three lack it: it has not begun";
   EXPECT_EQ(read_at({5, 6, 1}), std::nullopt) << "four may have it";
-  begun = {w.cluster.N(2), w.cluster.N(3), w.cluster.N(4), w.cluster.N(5)};
-  opening.Run(nullptr, Duration::Seconds(10));
-  ASSERT_TRUE(opening.Ended());
+  back.claimant = 4;
+  OpeningDrive again(w.cluster, back);
+  again.Up({2, 3, 4, 5}).Run();
+  ASSERT_TRUE(again.opened.has_value());
   EXPECT_EQ(read_at({2, 3, 4, 5}), w.first);
 }
 
