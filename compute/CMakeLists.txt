@@ -14,7 +14,6 @@ hexad_library(hexad_compute_host DIRECTORIES cache io host EXCEPT host/blocking_
               LINK hexad_compute_engine hexad_topology hexad_metrics gRPC::grpc++ OpenSSL::Crypto Threads::Threads)
 add_library(hexad::engine ALIAS hexad_compute_host)
 set_target_properties(hexad_compute_host PROPERTIES EXPORT_NAME engine)
-target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/json/cache_fields.h"
 #include "control/json/fields.h"
+#include "proto/release.h"
 
 namespace hexad::launcher {
 namespace {
@@ -161,7 +162,7 @@ void ProcessIdentityFields(JsonValue json, ProcessIdentity& identity) {
 }  // namespace
 
 std::string EncodeRecord(const ClusterRecord& record) {
-  VersionedRecord file{.record = record, .written_by = HEXAD_VERSION};
+  VersionedRecord file{.record = record, .written_by = proto::ThisRelease().version};
   file.record.format = FormatOf(record);
   return control::WriteJson(file, VersionedRecordFields,
                             {.indent = 2, .throws_unless_utf8 = true}) +
@@ -177,9 +178,9 @@ absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text) {
   if (!file.ok()) return file.status();
   if (file->has_known_format()) return file->record;
   return absl::FailedPreconditionError(
-      absl::StrCat("format ", file->record.format, ", and this hexad ", HEXAD_VERSION,
-                   " knows formats ", kOldestRecordFormat, " to ", kHostsRecordFormat,
-                   "; it was written by hexad ", file->written_by));
+      absl::StrCat("format ", file->record.format, ", and this hexad ",
+                   proto::ThisRelease().version, " knows formats ", kOldestRecordFormat, " to ",
+                   kHostsRecordFormat, "; it was written by hexad ", file->written_by));
 }
 
 std::string EncodeIdentity(const ProcessIdentity& identity) {

@@ -11,7 +11,7 @@ namespace hexad::proto {
 // cmake/WriteCommit.cmake generates the definition.
 const char* ThisCommit();
 
-// "0.2.0 (1a2b3c4d)".
+// "0.4.0 (1a2b3c4d)".
 inline std::string VersionText() {
   return std::string(ThisRelease().version) + " (" + ThisCommit() + ")";
 }

@@ -22,6 +22,7 @@
 #include "launcher/record_json.h"
 #include "launcher/replicas/replica_files.h"
 #include "process/read_file.h"
+#include "proto/release.h"
 
 namespace hexad::launcher {
 namespace {
@@ -157,10 +158,13 @@ class JsonFormats : public testing::Test {
     if (!result.ok()) {
       return absl::StrReplaceAll(
           result.status().ToString(absl::StatusToStringMode::kWithNoExtraData),
-          {{dir_->folder(), "DIR"}, {"\n", " "}, {"this hexad " HEXAD_VERSION, "this hexad"}});
+          {{dir_->folder(), "DIR"},
+           {"\n", " "},
+           {"this hexad " + std::string(proto::ThisRelease().version), "this hexad"}});
     }
     Json encoded = Json::parse(*result);
-    if (encoded.value("hexad", "") == HEXAD_VERSION) encoded["hexad"] = kGoldenVersion;
+    if (encoded.value("hexad", "") == proto::ThisRelease().version)
+      encoded["hexad"] = kGoldenVersion;
     const Json given = Json::parse(text, nullptr, /*allow_exceptions=*/false);
     return Json::diff(given.is_discarded() ? Json() : given, encoded).dump();
   }
