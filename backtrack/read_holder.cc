@@ -6,6 +6,7 @@
 namespace hexad::backtrack {
 
 void ReadHolder::SetLowest(Lsn read_point, Instant now) {
+  if (is_released_) return;
   lowest_ = read_point;
   if (IsUncovered()) deadline_ = std::min(deadline_, now + kDelay);
   if (lowest_.IsNone() && sent_.IsNone()) deadline_ = Instant::Never();
@@ -13,6 +14,13 @@ void ReadHolder::SetLowest(Lsn read_point, Instant now) {
 
 void ReadHolder::Expedite(Instant now) {
   if (IsUncovered()) deadline_ = now;
+}
+
+bool ReadHolder::Release(Instant now) {
+  is_released_ = true;
+  lowest_ = Lsn::None();
+  deadline_ = sent_.IsNone() ? Instant::Never() : now;
+  return !sent_.IsNone();
 }
 
 void ReadHolder::Renew(Instant now) {

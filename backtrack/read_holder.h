@@ -30,6 +30,8 @@ class ReadHolder {
   void SetLowest(Lsn read_point, Instant now);
   // If the lowest read point is not held yet, skips the delay.
   void Expedite(Instant now);
+  // Ends the hold for good. False if the segments have none; otherwise the requests are due now.
+  bool Release(Instant now);
   // Call this when a node has connected or a membership has changed.
   void Renew(Instant now);
   Instant deadline() const { return deadline_; }
@@ -49,6 +51,7 @@ class ReadHolder {
   Duration ttl_;
   Lsn lowest_;
   Lsn sent_;
+  bool is_released_ = false;                         // then `lowest_` stays None()
   std::map<std::pair<PgId, NodeId>, bool> granted_;  // the responses about sent_
   Instant deadline_ = Instant::Never();
 };

@@ -297,6 +297,12 @@ bool VolumeCore::HoldPins(Instant now, Effects& out) {
   return holder_.IsSettled(manifest_, connected_);
 }
 
+bool VolumeCore::ReleaseHold(Instant now, Effects& out) {
+  const bool was_held = holder_.Release(now);
+  SendHolds(now, out);
+  return was_held;
+}
+
 void VolumeCore::SendHolds(Instant now, Effects& out) {
   if (now < holder_.deadline()) return;
   for (quorum::Send& poll :

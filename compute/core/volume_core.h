@@ -228,6 +228,8 @@ class VolumeCore {
   void Unpin(Lsn read_point, Instant now, Effects& out);  // REQUIRES: pinned
   // Of a snapshot: asks the segments at once to hold its pins. True once they have responded.
   bool HoldPins(Instant now, Effects& out);
+  // Of a snapshot that closes. False if it has no hold, and so sends nothing.
+  bool ReleaseHold(Instant now, Effects& out);
   // Everyone who waits: the process ends.
   void TakeAllWaiting(std::vector<CommitQueue::Waiter>& all) { commits_.TakeAll(all); }
 

@@ -63,6 +63,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   void StartPageCalls();
   void StartCacheFile();
   void LetLastVdlBeTold();
+  void ReleaseReadHold();
   void OnDeadline(Instant armed);
 
   const std::shared_ptr<const ClusterNodes> nodes_;

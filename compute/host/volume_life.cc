@@ -20,6 +20,7 @@ namespace {
 constexpr Duration kCloseTimeout = Duration::Seconds(2);
 constexpr Duration kLastVdlPoll = Duration::Millis(10);
 constexpr Duration kLastVdlTimeout = Duration::Millis(250);
+constexpr Duration kReleasePoll = Duration::Millis(1);
 constexpr int kNodesThatMayHang = 2;  // one AZ
 constexpr Duration kLocateTimeout = Duration::Seconds(5);
 constexpr Duration kBacktrackTimeout = Duration::Seconds(20);
@@ -143,8 +144,22 @@ void VolumeHost::LetLastVdlBeTold() {
   } while (links_->counters().unanswered > kNodesThatMayHang && nodes_->port->Now() < until);
 }
 
+// A hold keeps the volume from being dropped, and would otherwise last for its TTL.
+void VolumeHost::ReleaseReadHold() {
+  {
+    Turn turn(*this);
+    if (volume_.closed() || !volume_.pages().core().ReleaseHold(turn.now(), turn.out().volume))
+      return;
+  }
+  const Instant until = nodes_->port->Now() + kLastVdlTimeout;
+  do {
+    nodes_->port->NewEvent()->WaitUntil(nodes_->port->Now() + kReleasePoll);
+  } while (links_->counters().unanswered > 0 && nodes_->port->Now() < until);
+}
+
 void VolumeHost::Close() {
   LetLastVdlBeTold();
+  ReleaseReadHold();
   {
     Turn turn(*this);
     if (volume_.closed()) return;
