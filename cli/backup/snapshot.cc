@@ -67,6 +67,14 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
          "choose another name, or remove it: " +
              control::Command({"backup", "forget", options.volume, options.snapshot})});
   }
+  if (absl::IsFailedPrecondition(snapshot.status())) {
+    return control::Failed(
+        snapshot.status().code(),
+        {"cannot store the snapshot", std::string(snapshot.status().message()),
+         "the backup stores it again within an hour; or begin a new series now: " +
+             control::Command({"backup", "stop", options.volume}) + ", then " +
+             control::Command({"backup", "start", options.volume, location.url})});
+  }
   if (!snapshot.ok()) return ArchiveError("cannot store the snapshot", snapshot.status());
   if (session.json) {
     session.Print({{"volume", options.volume},

@@ -50,8 +50,11 @@ absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const st
         absl::StrCat("a snapshot's name has 1 to ", quorum::kMaxVolumeNameBytes,
                      " of a-z, 0-9, _ and -, and begins with a letter or a digit"));
   }
-  auto catalog = series.ReadCatalogQuickly();
-  if (catalog.ok() && !catalog->CanRestore(lsn)) catalog = series.ReadCatalog();
+  const auto inventory = series.TakeInventory();
+  absl::StatusOr<Catalog> catalog =
+      inventory.ok() ? inventory->Intact() : absl::StatusOr<Catalog>(inventory.status());
+  // An index in cold storage cannot be read, but is not lost.
+  if (absl::IsFailedPrecondition(catalog.status())) catalog = series.ReadCatalog();
   if (!catalog.ok()) return catalog.status();
   if (std::ranges::count(catalog->snapshots(), name, &SnapshotName::name) > 0) {
     return absl::AlreadyExistsError(absl::StrCat("snapshot ", name, " exists already"));
@@ -60,7 +63,7 @@ absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const st
   if (!state.ok()) return state.status();
   if (!state->has_value() || !catalog->CanRestore(**state)) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the archive cannot restore LSN ", lsn.value()));
+        absl::StrCat("the archive cannot restore LSN ", lsn.value(), ": an object is missing"));
   }
   const auto time = series.TimeOf(*catalog, **state);
   if (!time.ok()) return time.status();

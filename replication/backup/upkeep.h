@@ -13,6 +13,7 @@ namespace hexad::backup {
 
 // Names the last commit at or before `lsn`, which then never expires. ALREADY_EXISTS; INVALID_ARGUMENT
 // for a name that no volume could have; FAILED_PRECONDITION if the series cannot restore that commit.
+// It lists the whole series, because the saved catalog may name objects that are gone.
 absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
                                             Lsn lsn, CommitTime now = {});
 // When it was made. If that was not recorded, the time of its commit, which can be much earlier.

@@ -49,6 +49,14 @@ TEST(ArchiveExpiry, ANameThatIsListedTwiceExpiresNothingMore) {
   EXPECT_EQ(twice.snapshots(), once.snapshots());
 }
 
+TEST(ArchiveExpiry, ASnapshotNeedsTheChunksOfSomeImageBeforeIt) {
+  LongSeries s;
+  s.store.objects().erase(s.chunks.at(100));
+  s.store.objects().erase(s.chunks.at(120));
+  EXPECT_TRUE(absl::IsFailedPrecondition(CreateSnapshot(s.reader, "lost", Lsn(103)).status()));
+  EXPECT_TRUE(CreateSnapshot(s.reader, "from-110", Lsn(123)).ok());
+}
+
 TEST(ArchiveExpiry, KeepsASnapshotUntilItIsForgotten) {
   const LongSeries s;
   ASSERT_EQ(CreateSnapshot(s.reader, "before", Lsn(103)).value().time, TimeOf(103));
