@@ -29,6 +29,13 @@ absl::Status ChangeVolumePolicy(const Connections& cluster, const compute::Volum
                                });
 }
 
+absl::Status ProtectVolume(const Connections& cluster, const std::string& name) {
+  ASSIGN_OR_RETURN(const compute::VolumeEntry volume, FindVolume(cluster, name));
+  if (volume.policy.is_protected) return absl::OkStatus();
+  return ChangeVolumePolicy(cluster, volume,
+                            [](compute::VolumePolicy& policy) { policy.is_protected = true; });
+}
+
 absl::Status RecordVolumeUse(const Connections& cluster, const compute::VolumeEntry& volume) {
   if (volume.policy.expire_ms == 0) return absl::OkStatus();
   return ChangeVolumePolicy(cluster, volume, [](compute::VolumePolicy&) {});

@@ -17,6 +17,7 @@ absl::StatusOr<compute::VolumeEntry> FindVolume(const Connections& cluster,
 // `change` may run more than once. For a volume that expires, this also counts as a use.
 absl::Status ChangeVolumePolicy(const Connections& cluster, const compute::VolumeEntry& volume,
                                 absl::FunctionRef<void(compute::VolumePolicy&)> change);
+absl::Status ProtectVolume(const Connections& cluster, const std::string& name);
 absl::Status RecordVolumeUse(const Connections& cluster, const compute::VolumeEntry& volume);
 
 // The engine refuses too, but only after a command has stopped the volume's server. So this leaves it

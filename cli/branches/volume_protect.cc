@@ -18,8 +18,10 @@ namespace {
 absl::Status SetProtection(const Session& session, const std::string& name, bool is_protected) {
   RETURN_IF_ERROR(launcher::CheckVolumeName(name));
   ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
-  RETURN_IF_ERROR(
-      control::RequireLevel(launcher.cluster(), launcher::kBranchesLevel, "protecting a volume"));
+  if (is_protected) {  // a mirror or a recovery protects a volume at any level
+    RETURN_IF_ERROR(
+        control::RequireLevel(launcher.cluster(), launcher::kBranchesLevel, "protecting a volume"));
+  }
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), name));
   RETURN_IF_ERROR(control::ChangeVolumePolicy(
       launcher.cluster(), volume,

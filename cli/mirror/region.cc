@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
+#include "control/volume_policy.h"
 #include "control/volume_role.h"
 
 namespace hexad::cli {
@@ -58,6 +59,13 @@ absl::Status Region::Pair(const quorum::Manifest& volume, const control::Peer& p
     if (!registered.ok()) return registered.status();
   }
   return jobs.dir() == nullptr ? absl::OkStatus() : jobs.EnsureRunning(MirrorJob(volume.name));
+}
+
+absl::Status CopyProtection(const Region& from, const std::string& volume, const Region& to,
+                            const std::string& copy) {
+  const auto original = from.site->cluster().Find(volume);
+  if (!original.ok() || !original->policy.is_protected) return original.status();
+  return control::ProtectVolume(to.jobs.cluster(), copy);
 }
 
 bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster) {

@@ -28,6 +28,10 @@ struct Region {
   absl::Status Pair(const quorum::Manifest& volume, const control::Peer& peer) const;
 };
 
+// Protects `copy` in `to` if `volume` is protected in `from`. It never lifts a protection.
+absl::Status CopyProtection(const Region& from, const std::string& volume, const Region& to,
+                            const std::string& copy);
+
 // Also if the peer's path is another one for that cluster.
 bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster);
 

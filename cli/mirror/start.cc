@@ -13,6 +13,7 @@
 #include "cli/mirror/region.h"
 #include "cli/progress.h"
 #include "cli/report.h"
+#include "control/volume_policy.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -58,10 +59,12 @@ absl::Status CheckNoOtherPrimary(const Region& local, const Region& source,
                              "if that was a drill, discard it and start again: " +
                                  control::Command({"volume", "drop", volume})});
   }
-  if (arguments.force || !mirror::IsSuperseded(*ours, theirs)) return absl::OkStatus();
+  if (!mirror::IsSuperseded(*ours, theirs)) return absl::OkStatus();
   const auto peers = local.Peers(*ours);
   const auto is_source = [&](const control::Peer& peer) { return LeadsTo(peer, source.jobs); };
   if (peers.ok() && std::ranges::any_of(peers->peers, is_source)) return absl::OkStatus();
+  RETURN_IF_ERROR(control::RefuseIfProtected(local.jobs.cluster(), volume));
+  if (arguments.force) return absl::OkStatus();
   return control::Refused(
       {what,
        absl::StrCat(
@@ -182,6 +185,8 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
     session.Say(
         absl::StrCat("what only ", local->label(), " had is kept as clone ", *started->clone));
   }
+  if (started->clone) RETURN_IF_ERROR(CopyProtection(*local, volume, *local, *started->clone));
+  RETURN_IF_ERROR(CopyProtection(*source, volume, *local, volume));
   absl::Status status = RetireServer(*launcher, volume, started->clone);
   if (status.ok()) status = CopyServerSettings(*launcher, *source, volume);
   if (!status.ok()) return status;

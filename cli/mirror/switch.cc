@@ -57,6 +57,7 @@ class SwitchRun {
     absl::Status status = local_.jobs.EnsureRunning(MirrorJob(volume_));
     // The interrupted switch that demoted it may have resumed its server.
     if (status.ok() && !theirs->replication.is_primary()) status = server_.RequestStop().status();
+    if (status.ok()) status = CopyProtection(old_, volume_, local_, volume_);
     if (status.ok()) status = CopyServerSettings(launcher, old_, volume_);
     if (!status.ok()) return status;
     const absl::Status paired = old_.Pair(*theirs, local_.jobs.AsPeer());

@@ -99,7 +99,9 @@ void PrintRecoveryPlan(const Session& session, const control::Plan& plan, bool o
       std::cout << "  Its global tables will no longer be replicated; see"
                    " docs/guides/global-tables.md.\n";
     }
-    if (volume.name_given_back) std::cout << "  Its name is restored from its manifest.\n";
+    if (volume.name_given_back)
+      std::cout
+          << "  Its name is restored from its manifest, and protected, in case it was before.\n";
   }
   if (!plan.registers_proven) {
     std::cout << "Names have no read quorum: a volume of which no disk is left may not be listed,"

@@ -122,11 +122,12 @@ absl::StatusOr<RegisterRemains> RegistersOf(const Survey& survey,
   std::string& healing = registers.values[compute::kHealingKey];
   healing = absl::StrCat(NextHealing(survey, health, healing));
   for (const auto& [id, pg] : pgs) {
-    for (const compute::VolumeEntry& entry : ManifestedIn(pg)) {
+    for (compute::VolumeEntry& entry : ManifestedIn(pg)) {
       const std::string key = compute::NameKey(entry.name);
       if (unfinished.has_value() || AcceptorsOf(key, health).CanRead()) continue;
       if (registers.IsDropped(entry.timeline) || !MayTake(registers.values, key, entry.timeline))
         continue;
+      entry.policy.is_protected = true;  // only the lost register knew whether it was
       registers.values[key] = compute::EncodeEntry(entry);
       registers.given_back.insert(entry.name);
     }

@@ -5,13 +5,16 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "control/base/explain.h"
 #include "control/server_register.h"
+#include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
+#include "process/status_macros.h"
 #include "replication/mirror/mirror.h"
 #include "replication/mirror/role_changes.h"
 
@@ -198,6 +201,7 @@ class MirrorJob final : public RunningJob {
       is_primary = role == VolumeRole::kPrimary;
       has_stopped_server =
           role == VolumeRole::kDemoted && (has_stopped_server || StopServer(sites));
+      if (role == VolumeRole::kMirror) FollowProtection(sites);
       if (!is_primary) continue;
       absl::Status first;
       for (const control::Peer& peer : spec_.mirror()->peers) {
@@ -215,6 +219,25 @@ class MirrorJob final : public RunningJob {
         report.mirror.peer_error = std::string(first.message());
       });
     }
+  }
+
+  // A promotion cannot ask the primary. A failure is retried, and the role's thread reports an outage.
+  void FollowProtection(MirrorSites& sites) {
+    const std::vector<control::Peer>& peers = spec_.mirror()->peers;
+    const auto source = std::ranges::find(peers, Report().mirror.source, &control::Peer::label);
+    if (source == peers.end() || MonotonicNow() < read_protection_at_) return;
+    read_protection_at_ = MonotonicNow() + kTermsEvery;
+    if (!CopyNewProtection(sites, *source).ok()) sites.Forget(*source);
+  }
+
+  // Only when it appears, so that the mirror's owner can lift it.
+  absl::Status CopyNewProtection(MirrorSites& sites, const control::Peer& source) {
+    ASSIGN_OR_RETURN(follow::Site* const site, sites.Of(source));
+    ASSIGN_OR_RETURN(const compute::VolumeEntry primary, site->cluster().Find(spec_.volume));
+    if (primary.policy.is_protected && !is_source_protected_)
+      RETURN_IF_ERROR(control::ProtectVolume(cluster_.cluster(), spec_.volume));
+    is_source_protected_ = primary.policy.is_protected;
+    return absl::OkStatus();
   }
 
   // As a switch does. Otherwise its endpoint would hold the clients that should try the new primary.
@@ -257,6 +280,9 @@ class MirrorJob final : public RunningJob {
   Duration pause_ = kFirstMirrorRetry;
   Instant changing_until_;
   Instant failing_since_ = Instant::Never();
+  // Of the terms' thread.
+  Instant read_protection_at_;
+  bool is_source_protected_ = false;
 };
 
 }  // namespace

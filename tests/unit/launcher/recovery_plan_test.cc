@@ -298,7 +298,9 @@ TEST_F(RecoveryPlan, AMissedNameComesBackButADroppedOneDoesNot) {
   EXPECT_TRUE(Make().volumes.empty()) << "three disks prove that it was never named";
   LoseFrom(3);
   EXPECT_TRUE(Main().name_given_back);
-  EXPECT_EQ(Make().registers.at("name/main"), name);
+  v1::NameValue restored = compute::ParseName("main", name).value();
+  restored.mutable_policy()->set_is_protected(true);  // nobody knows that it was not
+  EXPECT_EQ(Make().registers.at("name/main"), restored.SerializeAsString());
   Node(1).registers["name/main"] = {{1, 1}, {1, 1}, name};
   Node(2).registers["name/main"] = {
       {2, 1}, {2, 1}, compute::FreeName(name, "main", kTimeline, 9).value()};
