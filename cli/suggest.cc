@@ -74,7 +74,8 @@ std::string SubcommandFor(const std::string& parent, const std::string& word) {
 }
 
 std::string NearestFlag(const std::string& word, std::vector<std::string> flags) {
-  for (const char* risky : {"--force", "--unsafe", "--wipe", "--yes", "--insecure"}) {
+  for (const char* risky : {"--force", "--unsafe", "--wipe", "--yes", "--insecure",
+                            "--ignore-protection", "--ignore-readers", "--ignore-backup"}) {
     std::erase(flags, risky);
   }
   return Nearest(word, flags);

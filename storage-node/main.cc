@@ -79,6 +79,12 @@ int TellWhyStopped(const std::string& folder) {
   return 0;
 }
 
+int PrintRegisters(const std::string& folder) {
+  const auto lines = hexad::storage_node::ListStoredRegisters(folder);
+  if (!lines.ok()) return Fail(kExitFailed, lines.status());
+  return std::fputs(lines->c_str(), stdout) < 0 ? kExitFailed : 0;
+}
+
 void DeclareQuestions(CLI::App& app) {
   const auto ask = [&app](const char* flag, const char* help, int (*answer)(const std::string&)) {
     app.add_option_function<std::string>(
@@ -90,6 +96,7 @@ void DeclareQuestions(CLI::App& app) {
   ask("--why-stopped",
       "Print why a node refuses to start on this data directory, if it does, and exit",
       TellWhyStopped);
+  ask("--registers", "Print the registers in this data directory and exit", PrintRegisters);
   ask("--verify", "Verify this data directory and exit",
       [](const std::string& folder) { return Verify(folder, IfWhole::kLeave); });
   ask("--give-back", "Verify this data directory and, if it is intact, allow its node to start",

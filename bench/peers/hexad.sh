@@ -76,5 +76,5 @@ hexad_log_counters() {
 }
 
 hexad_stop() {
-  if [[ -e $work/hexad ]]; then hexad_do down --wipe >/dev/null || echo "peers: Hexad did not stop cleanly" >&2; fi
+  if [[ -e $work/hexad ]]; then hexad_do down --wipe --ignore-backup >/dev/null || echo "peers: Hexad did not stop cleanly" >&2; fi
 }

@@ -1,29 +1,17 @@
 // hexad backup stop.
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "cli/backup/archive.h"
+#include "cli/backup/last_commit.h"
 #include "cli/backup/running_backup.h"
 #include "compute/place_text.h"
 #include "control/base/explain.h"
-#include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
 namespace {
-
-// The last commit that the backup must store; 0 if its volume is gone.
-absl::StatusOr<Lsn> LastCommitOf(const launcher::JobCluster& cluster, const control::JobSpec& job) {
-  auto view = control::VolumeView::Of(cluster.cluster(), job.volume);
-  if (absl::IsNotFound(view.status())) return Lsn();
-  if (!view.ok()) return view.status();
-  if (view->state().timeline() != job.timeline.value()) return Lsn();
-  const auto newest = view->ConfirmNewest();
-  if (!newest.ok()) return newest.status();
-  return std::min(*newest, view->replication().complete_to);
-}
 
 absl::Status Incomplete(const control::JobSpec& job, const std::string& why) {
   return control::Failed(
@@ -35,29 +23,14 @@ absl::Status Incomplete(const control::JobSpec& job, const std::string& why) {
 
 absl::Status CheckEndOfSeries(const Session& session, const control::JobSpec& job,
                               const absl::StatusOr<Lsn>& last_commit) {
-  const control::BackupSpec& spec = *job.backup();
-  BackupOptions selection;
-  selection.volume = job.volume;
-  selection.series = spec.series;
-  const auto archive = last_commit.ok()
-                           ? ReadArchive(NamedArchive{spec.location}, selection, Listed::kIntact)
-                           : last_commit.status();
-  if (!archive.ok()) {
-    const control::Story cause = control::StoryOf(archive.status());
+  const auto reach = last_commit.ok() ? ReadSeriesReach(job, *last_commit) : last_commit.status();
+  if (!reach.ok()) {
+    const control::Story cause = control::StoryOf(reach.status());
     return Incomplete(job, absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why));
   }
-  const backup::Catalog& catalog = archive->series.front().catalog;
-  const std::vector<backup::Range> ranges = catalog.Ranges();
-  if (ranges.empty()) return Incomplete(job, "its series has no complete image");
-  const backup::Range& last = ranges.back();
-  const std::string reach = absl::StrCat(spec.location.url, " can restore it up to ",
-                                         StateText(last.last_state, last.to));
-  if (session.json) session.Add("restorable_to", compute::TimeText(last.to.value()));
-  const backup::LogName& end = catalog.log().back();
-  if (end.last < *last_commit || !catalog.CanRestore(end.final_state())) {
-    return Incomplete(job, reach);
-  }
-  session.Say(reach);
+  if (session.json) session.Add("restorable_to", compute::TimeText(reach->restorable_to.value()));
+  if (!reach->has_last_commit) return Incomplete(job, reach->text);
+  session.Say(reach->text);
   session.Say(
       "Hexad neither expires nor refreshes a stopped series, so a lifecycle rule destroys it.");
   return absl::OkStatus();

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "backtrack/live_writer.h"
 #include "cli/bench/bench_pages.h"
+#include "cli/guards/drop_guards.h"
 #include "cli/interrupt.h"
 #include "control/base/explain.h"
 #include "control/volume_role.h"
@@ -97,6 +98,14 @@ absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
   const auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
   if (!cluster.ok()) return cluster.status();
   for (const std::string& name : names) {
+    const auto fence =
+        AskDropGuards(launcher, name, {}, force ? DropStage::kFence : DropStage::kCheck);
+    if (control::ExitCodeOf(fence.status()) == control::ExitCode::kRefused) {
+      // A benchmark has no flags for the guards.
+      const control::Story story = control::StoryOf(fence.status());
+      return control::Refused({story.what, story.why, control::Command({"volume", "drop", name})});
+    }
+    if (!fence.ok()) return fence.status();
     absl::Status dropped;
     RetryWhileWriterIsHeard([&] {
       dropped = (*cluster)->Drop(name, force);

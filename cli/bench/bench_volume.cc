@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/bench/bench_guard.h"
 #include "control/base/explain.h"
+#include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
 
@@ -45,8 +46,8 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
   auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
   if (!cluster.ok()) return cluster.status();
   bench->cluster_ = *std::move(cluster);
-  absl::Status usable =
-      force ? absl::OkStatus() : CheckBenchVolume(launcher, *bench->cluster_, name);
+  absl::Status usable = force ? control::RefuseIfProtected(launcher.cluster(), name)
+                              : CheckBenchVolume(launcher, *bench->cluster_, name);
   if (usable.ok()) usable = launcher::EnsureVolume(launcher, *bench->cluster_, name);
   if (!usable.ok()) return CannotWrite(launcher, name, usable);
   options.open_timeout = kOpenTimeout;

@@ -57,8 +57,10 @@ void AddBranchFlags(CLI::App& clone, BranchFlags& flags) {
 absl::StatusOr<launcher::BranchRequest> ParseBranchFlags(const std::string& parent,
                                                          const std::string& name,
                                                          const BranchFlags& flags) {
-  launcher::BranchRequest request{
-      .clone = {}, .if_missing = flags.if_missing, .reset = flags.reset};
+  launcher::BranchRequest request{.clone = {},
+                                  .if_missing = flags.if_missing,
+                                  .reset = flags.reset,
+                                  .overrides = flags.overrides};
   request.clone.set_volume(parent);
   request.clone.set_name(name.empty() ? launcher::BranchVolumeName(parent, flags.git_name) : name);
   RETURN_IF_ERROR(launcher::CheckVolumeName(parent));

@@ -16,6 +16,7 @@ struct BranchFlags {
   std::string expire;
   std::string init_sql;  // a path
   EndpointFlags endpoint;
+  servers::GuardOverrides overrides;
 };
 
 void AddBranchFlags(CLI::App& clone, BranchFlags& flags);

@@ -199,7 +199,8 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
   if (clone.clone_at.empty()) {
     session.Say(absl::StrCat(clone.group, " is already a clone of ", parent->group));
   } else {
-    RETURN_IF_ERROR(launcher::CloneGroup(launcher, *parent, clone, target.dry_run));
+    RETURN_IF_ERROR(
+        launcher::CloneGroup(launcher, *parent, clone, flags.overrides, target.dry_run));
     session.Say(absl::StrCat(clone.group, target.dry_run ? " would be" : "", " cloned from ",
                              parent->group, " at the LSNs ", absl::StrJoin(clone.clone_at, "/")));
   }

@@ -38,6 +38,7 @@ absl::StatusOr<PastFile> Open(const launcher::ClusterDir& dir, const std::string
   compute::OpenOptions read_only;
   read_only.read_only = true;
   read_only.only_at = read_point;
+  read_only.reader_name = "sqlite";
   const auto opened = past.cluster->Open(volume, read_only);
   if (!opened.ok()) return opened.status();
   auto database = compute::Database::AsOf(*opened, read_point);

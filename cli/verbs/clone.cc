@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/branches/branch_flags.h"
 #include "cli/format.h"
+#include "cli/guards/guard_flags.h"
 #include "cli/past.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/server_output.h"
@@ -242,6 +243,7 @@ void AddClone(CLI::App& app, Session& session) {
       "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
   verb->add_flag("--dry-run", options->dry_run, "Check the name and the time; change nothing");
   AddBranchFlags(*verb, options->branch);
+  AddGuardFlags(*verb, {servers::Guard::kReaders}, options->branch.overrides);
   verb->callback([&session, options] {
     if (options->name.empty() && options->branch.git_name.empty()) throw CLI::RequiredError("NEW");
     session.run = [&session, options] { return RunClone(session, *options); };

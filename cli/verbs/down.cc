@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/faults/end_fault.h"
 #include "cli/format.h"
+#include "cli/guards/guard_flags.h"
+#include "cli/guards/wipe_guards.h"
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
@@ -16,13 +18,14 @@
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "launcher/targets.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
 // Writers first, so that no commit is cut off by its nodes going away; before them the faults, so
 // that nobody says goodbye over a link that is cut.
-absl::Status StopEverything(launcher::Launcher& launcher) {
+absl::Status StopWriters(launcher::Launcher& launcher) {
   if (absl::Status healed = launcher::HealFaults(launcher); !healed.ok()) return healed;
   // If that fails, the steps below stop the same processes less gently.
   if (absl::Status stopped = launcher::StopServers(launcher); !stopped.ok()) {
@@ -43,23 +46,49 @@ absl::Status StopEverything(launcher::Launcher& launcher) {
     if (compute.id != writer) standbys.push_back(compute.id);
   }
   if (absl::Status stopped = launcher.Stop(standbys); !stopped.ok()) return stopped;
-  launcher::ProcessNames writers;
+  launcher::ProcessNames writers = launcher::AllProcesses(launcher.record());
+  std::erase_if(writers,
+                [&](const auto& name) { return launcher.record().FindNode(name) != nullptr; });
+  return launcher.Stop(writers);
+}
+
+launcher::ProcessNames StorageNodesOf(const launcher::Launcher& launcher) {
   launcher::ProcessNames nodes;
-  for (const std::string& name : launcher::AllProcesses(launcher.record())) {
-    const bool node = launcher.record().FindNode(name) != nullptr;
-    (node ? nodes : writers).push_back(name);
-  }
-  if (absl::Status stopped = launcher.Stop(writers); !stopped.ok()) return stopped;
+  for (const launcher::NodeRecord& node : launcher.record().nodes) nodes.push_back(node.id);
+  return nodes;
+}
+
+absl::Status StopStorage(launcher::Launcher& launcher) {
   // A backup stores the writers' last commits.
-  if (absl::Status stopped = launcher.Stop({launcher::kRunner}); !stopped.ok()) return stopped;
-  if (absl::Status stopped = launcher.Stop(nodes); !stopped.ok()) return stopped;
-  if (absl::Status stopped = launcher.Stop({launcher::kRelay}); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(launcher.Stop({launcher::kRunner}));
+  RETURN_IF_ERROR(launcher.Stop(StorageNodesOf(launcher)));
+  RETURN_IF_ERROR(launcher.Stop({launcher::kRelay}));
   return launcher.StopStrays();
+}
+
+// It starts what the backups need to catch up and to be checked. REQUIRES: the writers are stopped.
+absl::Status CheckMayWipe(launcher::Launcher& launcher, servers::GuardOverrides overrides) {
+  auto guarded = AskNodesForGuards(launcher);
+  const bool has_quorum = guarded.ok();
+  if (!has_quorum) {
+    RETURN_IF_ERROR(StopStorage(launcher));
+    guarded = ReadGuardsFromDisks(launcher);
+  }
+  if (guarded.ok() && !guarded->backed_up.empty() && !overrides.backup) {
+    launcher.options().say("checking that the backups have the last commits");
+    absl::Status started =
+        has_quorum ? absl::OkStatus() : launcher.StartEach(StorageNodesOf(launcher));
+    if (started.ok()) started = launcher.StartEach({launcher::kRunner});
+    if (absl::IsCancelled(started)) return started;
+    if (!started.ok()) launcher.options().say(std::string(started.message()));
+  }
+  return AskWipeGuards(launcher, "the cluster is stopped, but not wiped", guarded, overrides);
 }
 
 struct DownOptions {
   bool wipe = false;
   bool dry_run = false;
+  servers::GuardOverrides overrides;
 };
 
 void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool wipe) {
@@ -87,7 +116,8 @@ void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool w
 }
 
 absl::Status RunDown(const Session& session, const DownOptions& options) {
-  const bool wipe = options.wipe;
+  const bool is_guarded =
+      options.wipe && !(options.overrides.protection && options.overrides.backup);
   auto launcher = session.OpenCluster();
   if (absl::IsNotFound(launcher.status())) {
     session.Say(absl::StrCat("no cluster in ", session.dir, ": nothing to do"));
@@ -98,24 +128,34 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   if (options.dry_run) {
-    ShowPlan(session, *launcher, wipe);
+    ShowPlan(session, *launcher, options.wipe);
+    if (is_guarded) {
+      WarnOfRefusal(AskWipeGuards(*launcher, "cannot wipe the cluster",
+                                  FindGuardedVolumes(*launcher), options.overrides,
+                                  /*dry_run=*/true));
+    }
     return absl::OkStatus();
   }
 
   const size_t running = launcher->InState(launcher::ProcessState::kUp).size() +
                          launcher->InState(launcher::ProcessState::kPaused).size() +
                          launcher->dir().Strays().size();
-  if (!wipe) {
+  if (!options.wipe || is_guarded) {
     // Otherwise a node that stopped on a failing disk would refuse its data at the next start.
     const absl::Status repaired =
         RemoveFaults(*launcher, {.links = {}, .disks = launcher::FaultsOf(launcher->dir()).disks});
     if (!repaired.ok()) session.Say(std::string(repaired.message()));
   }
-  if (absl::Status stopped = StopEverything(*launcher); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(StopWriters(*launcher));
+  absl::Status allowed = is_guarded ? CheckMayWipe(*launcher, options.overrides) : absl::OkStatus();
+  RETURN_IF_ERROR(StopStorage(*launcher));
+  const bool wipe = options.wipe && allowed.ok();
   if (!wipe) NoteDown(session, *launcher);
   if (wipe) {
     if (absl::Status wiped = launcher->dir().Wipe(); !wiped.ok()) return wiped;
     session.Say(absl::StrCat(session.dir, " wiped: data, logs and ports are gone"));
+  } else if (!allowed.ok()) {
+    session.Say("data and ports are kept");
   } else if (running == 0) {
     session.Say("nothing was running");
   } else {
@@ -123,7 +163,7 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
                              control::Command({"down", "--wipe"})));
   }
   if (session.json) session.Print({{"stopped", running}, {"wiped", wipe}});
-  return absl::OkStatus();
+  return allowed;
 }
 
 }  // namespace
@@ -134,6 +174,7 @@ void AddDown(CLI::App& app, Session& session) {
   verb->add_flag("--wipe", options->wipe, "Also delete the data, logs and port assignments");
   verb->add_flag("--dry-run", options->dry_run,
                  "Show what would be stopped and deleted; change nothing");
+  AddGuardFlags(*verb, {servers::Guard::kProtection, servers::Guard::kBackup}, options->overrides);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunDown(session, *options); };
   });

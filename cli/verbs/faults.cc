@@ -10,6 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/faults/fault_timer.h"
 #include "cli/format.h"
+#include "cli/guards/guard_flags.h"
+#include "cli/guards/wipe_guards.h"
 #include "cli/report.h"
 #include "cli/servers/groups.h"
 #include "cli/status/fault_marks.h"
@@ -189,7 +191,8 @@ control::RepairCost WipeCost(const absl::StatusOr<control::Repairs>& repairs, co
   return control::CostOfWipe(plan.cluster, plan.Names(), plan.target);
 }
 
-absl::Status RunWipe(const Session& session, const std::string& target, const RepairFlags& flags) {
+absl::Status RunWipe(const Session& session, const std::string& target, const RepairFlags& flags,
+                     servers::GuardOverrides overrides) {
   auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
@@ -214,6 +217,10 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
   }
   absl::Status done = cost.Check(flags.force);
   if (done.ok()) done = launcher::CheckAllowed(*plan, flags.force);
+  if (done.ok() && cost.stuck) {  // its peers may not have the data
+    done = AskWipeGuards(launcher, "wiping " + target + " may destroy volumes",
+                         FindGuardedVolumes(launcher), overrides);
+  }
   if (!done.ok()) return done;
   const launcher::FaultEntry fault = FaultNow(session, "wipe", target, plan->Names());
   done = launcher::Execute(launcher, *plan);
@@ -240,8 +247,12 @@ void AddWipe(CLI::App& app, Session& session) {
   verb->add_option("TARGET", *target, "Nodes or zones, comma-separated: n3,az:b")->required();
   AddRepairFlags(*verb, *flags,
                  "Proceed even if a volume or the cluster metadata would lose quorum");
-  verb->callback([&session, target, flags] {
-    session.run = [&session, target, flags] { return RunWipe(session, *target, *flags); };
+  auto overrides = std::make_shared<servers::GuardOverrides>();
+  AddGuardFlags(*verb, {servers::Guard::kProtection, servers::Guard::kBackup}, *overrides);
+  verb->callback([&session, target, flags, overrides] {
+    session.run = [&session, target, flags, overrides] {
+      return RunWipe(session, *target, *flags, *overrides);
+    };
   });
 }
 

@@ -11,6 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
+#include "cli/guards/drop_guards.h"
+#include "cli/guards/guard_flags.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/stop.h"
 #include "cli/servers/groups.h"
@@ -36,6 +38,7 @@ struct DropOptions {
   std::string timeline;
   bool force = false;
   bool dry_run = false;
+  servers::GuardOverrides overrides = {};
 };
 
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
@@ -74,6 +77,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.name));
+  if (options.dry_run) WarnOfDropGuards(*launcher, options.name, options.overrides);
   if (options.dry_run) return ShowDrop(session, *launcher, options.name);
   const auto role = RoleToDrop(*launcher, options.name);
   if (role == quorum::VolumeRole::kDemoted && !options.force) {
@@ -92,6 +96,8 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
          absl::StrCat("to override: ",
                       control::Command({"volume", "drop", options.name, "--force"}))});
   }
+  ASSIGN_OR_RETURN(const auto fence, AskDropGuards(*launcher, options.name, options.overrides,
+                                                   force ? DropStage::kFence : DropStage::kCheck));
   if (std::ranges::count(launcher->record().clones, options.name) > 0) {
     if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
   }
@@ -133,6 +139,9 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
   for (int index = 1; index <= group->count; ++index) {
     const std::string shard = group->VolumeOf(index);
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), shard));
+    if (!options.dry_run)
+      RETURN_IF_ERROR(
+          AskDropGuards(launcher, shard, options.overrides, DropStage::kCheck).status());
     if (options.force || options.dry_run || launcher::KnownWriterOf(launcher, shard).empty())
       continue;
     return control::Refused(
@@ -140,7 +149,8 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
          "to override: " + control::Command({"volume", "drop", options.name, "--force"})});
   }
   return ForEachShard(session, *group, [&](const std::string& shard) {
-    const absl::Status dropped = RunDrop(session, {shard, "", options.force, options.dry_run});
+    const absl::Status dropped =
+        RunDrop(session, {shard, "", options.force, options.dry_run, options.overrides});
     return absl::IsNotFound(dropped) ? absl::OkStatus() : dropped;  // by an interrupted attempt
   });
 }
@@ -180,6 +190,7 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
           ->excludes(name);
   drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
+  AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup}, options->overrides);
   drop->callback([&session, options, name, timeline] {
     if (name->empty() && timeline->empty()) throw CLI::RequiredError("NAME");
     const auto run = name->empty() ? RunDropTimeline : RunDropByName;

@@ -61,6 +61,12 @@ absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
                       [](VolumePolicy& policy) { policy.NoteUse(WallClockNow().value() / 1'000); });
 }
 
+// Reading needs no write quorum, and without one no branch expires.
+absl::Status RecordSnapshotUse(RegisterClient& registers, const VolumeEntry& entry) {
+  const absl::Status recorded = RecordUse(registers, entry);
+  return absl::IsNotFound(recorded) ? recorded : absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topology& topology,
@@ -365,6 +371,10 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (options.read_only && !options.claim.term.has_value()) {
     const absl::Status readable = CheckReadable(volume->Status().manifest.replication, name);
     if (!readable.ok()) return readable;
+  }
+  if (options.only_at.has_value() && entry->policy.expire_ms > 0 && calls_->may_propose()) {
+    const auto held = volume->PinReadPointAt(*options.only_at);  // its hold outlasts the view
+    if (held.ok()) RETURN_IF_ERROR(RecordSnapshotUse(registers_, *entry));
   }
   if (options.read_only) return volume;
   // The creation may be unfinished, unless an earlier writer has confirmed it and committed.

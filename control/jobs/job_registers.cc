@@ -17,18 +17,14 @@ constexpr Duration kJobRegisterTimeout = Duration::Seconds(3);
 constexpr char kJobPrefix[] = "job/";
 constexpr char kRestoredPrefix[] = "restored/";
 
-std::string SpecKey(const JobId& id) {
-  return absl::StrCat(kJobPrefix, NameOf(id.kind), "/", id.volume);
-}
-
-std::string ReportKey(const JobId& id) { return SpecKey(id) + "/report"; }
+std::string ReportKey(const JobId& id) { return JobSpecKey(id) + "/report"; }
 
 std::optional<JobId> JobOfKey(const std::string& key) {
   const std::vector<std::string> parts = absl::StrSplit(key, '/');
   if (parts.size() < 3 || !quorum::CheckVolumeName(parts[2]).ok()) return std::nullopt;
   for (const JobKind kind : {JobKind::kBackup, JobKind::kMirror, JobKind::kReplication}) {
     JobId id{kind, parts[2]};
-    if (key == SpecKey(id) || key == ReportKey(id)) return id;
+    if (key == JobSpecKey(id) || key == ReportKey(id)) return id;
   }
   return std::nullopt;
 }
@@ -46,6 +42,10 @@ std::optional<JobReport> ReportIn(const std::string& value) {
 
 }  // namespace
 
+std::string JobSpecKey(const JobId& id) {
+  return absl::StrCat(kJobPrefix, NameOf(id.kind), "/", id.volume);
+}
+
 absl::StatusOr<std::vector<JobStatus>> JobRegisters::ListFrom(const std::string& prefix,
                                                               Duration timeout) const {
   const auto values = compute::RegisterClient(nodes_).ReadAll(prefix, timeout);
@@ -55,7 +55,7 @@ absl::StatusOr<std::vector<JobStatus>> JobRegisters::ListFrom(const std::string&
     const std::optional<JobId> id = JobOfKey(key);
     if (!id.has_value()) continue;
     JobStatus& job = by_id.try_emplace(*id, JobStatus{*id, NoSuchJob(*id)}).first->second;
-    if (key == SpecKey(*id)) {
+    if (key == JobSpecKey(*id)) {
       job.spec = DecodeJobSpec(*id, value);
     } else {
       job.report = ReportIn(value);
@@ -72,14 +72,14 @@ absl::StatusOr<std::vector<JobStatus>> JobRegisters::List(Duration timeout) cons
 }
 
 absl::StatusOr<JobStatus> JobRegisters::Look(const JobId& id) const {
-  const auto jobs = ListFrom(SpecKey(id), kJobRegisterTimeout);
+  const auto jobs = ListFrom(JobSpecKey(id), kJobRegisterTimeout);
   if (!jobs.ok()) return jobs.status();
   const auto found = std::ranges::find(*jobs, id, &JobStatus::id);
   return found != jobs->end() ? *found : JobStatus{id, NoSuchJob(id)};
 }
 
 absl::StatusOr<JobSpec> JobRegisters::Read(const JobId& id) const {
-  const auto value = compute::RegisterClient(nodes_).Peek(SpecKey(id), kJobRegisterTimeout);
+  const auto value = compute::RegisterClient(nodes_).Peek(JobSpecKey(id), kJobRegisterTimeout);
   if (!value.ok()) return value.status();
   if (value->empty()) return NoSuchJob(id);
   return DecodeJobSpec(id, *value);
@@ -96,14 +96,16 @@ absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
         absl::StrCat("cannot register the ", spec.id().text(), " (", why, ")"));
   }
   const auto written = compute::RegisterClient(nodes_).Change(
-      SpecKey(spec.id()), kJobRegisterTimeout, [&value](const std::string&) { return value; });
+      JobSpecKey(spec.id()), kJobRegisterTimeout, [&value](const std::string&) { return value; });
   if (!written.ok()) return written.status();
   return spec;
 }
 
 absl::Status JobRegisters::Remove(const JobId& id) const {
   const auto clear = [](const std::string&) { return std::string(); };
-  return compute::RegisterClient(nodes_).Change(SpecKey(id), kJobRegisterTimeout, clear).status();
+  return compute::RegisterClient(nodes_)
+      .Change(JobSpecKey(id), kJobRegisterTimeout, clear)
+      .status();
 }
 
 absl::Status JobRegisters::NoteRestored(const std::string& volume,
@@ -141,7 +143,7 @@ absl::StatusOr<std::string> JobRegisters::ReplaceSeries(const JobSpec& spec,
     return EncodeJobSpec(*known);
   };
   const auto value =
-      compute::RegisterClient(nodes_).Change(SpecKey(id), kJobRegisterTimeout, replace);
+      compute::RegisterClient(nodes_).Change(JobSpecKey(id), kJobRegisterTimeout, replace);
   const auto replaced = value.ok() ? DecodeJobSpec(id, *value) : value.status();
   if (!replaced.ok()) return replaced.status();
   return replaced->backup()->series;

@@ -18,6 +18,8 @@ class NodeCalls;
 
 namespace hexad::control {
 
+std::string JobSpecKey(const JobId& id);
+
 // Calls block for a few seconds at most, and return UNAVAILABLE without a quorum. Thread-safe.
 class JobRegisters {
  public:

@@ -169,9 +169,8 @@ absl::StatusOr<std::unique_ptr<follow::Site>> JobCluster::ConnectSite(std::stop_
 }
 
 absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
-  if (!is_local() || spec.home.empty()) return absl::OkStatus();
-  const auto home = IdentityOfDirectory(dir_->folder());
-  if (!home.ok() || *home == spec.home) return home.status();
+  const auto is_copy = dir_ ? IsJobOfAnotherDirectory(*dir_, spec) : false;
+  if (!is_copy.ok() || !*is_copy) return is_copy.status();
   std::vector<std::string> stop = spec.id().StopWords();
   stop.insert(stop.end(), {"--dir", dir_->shown()});
   return control::Failed(
@@ -316,6 +315,12 @@ absl::Status JobCluster::ForgetCredentials(const JobId& id) const {
     status.Update(absl::ErrnoToStatus(error.value(), "cannot delete " + path));
   }
   return status;
+}
+
+absl::StatusOr<bool> IsJobOfAnotherDirectory(const ClusterDir& dir, const JobSpec& spec) {
+  if (dir.record().on_hosts() || spec.home.empty()) return false;
+  ASSIGN_OR_RETURN(const std::string home, IdentityOfDirectory(dir.folder()));
+  return home != spec.home;
 }
 
 absl::Status StartRunnerIfNeeded(Launcher& local) {

@@ -75,6 +75,9 @@ class JobCluster {
   LauncherOptions options_;
 };
 
+// The job came with a copy of the cluster directory. This needs no node.
+absl::StatusOr<bool> IsJobOfAnotherDirectory(const ClusterDir& dir, const control::JobSpec& spec);
+
 // For `hexad up`: starts the runner if the cluster has jobs or expiring branches, or may have some.
 absl::Status StartRunnerIfNeeded(Launcher& local);
 

@@ -19,6 +19,7 @@
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/servers/branch_lock.h"
+#include "launcher/servers/guard_checks.h"
 #include "launcher/servers/servers.h"
 #include "process/status_macros.h"
 #include "process/stop_signal.h"
@@ -99,7 +100,9 @@ class BranchReaper {
       if (caller.idle_ms < control::kCandidateSilentAfterMs) facts[caller.volume].has_client = true;
     }
     const compute::ClusterHealth health = AssessHealth(compute::ClusterSurvey(nodes_).Take());
+    const VolumeReaders readers = VolumeReaders::Find(cluster(), jobs_.dir());
     for (const VolumeEntry& branch : branches) {
+      facts[branch.name].readers = GuardStateOf(readers.CheckNone(branch));
       facts[branch.name].has_client |=
           !CheckNoWriter(health, branch.timeline, {branch.name, branch.first_pg.pg}).ok() ||
           (local_ && HasLocalClient(local_->dir(), branch.name));

@@ -13,6 +13,7 @@
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
+#include "launcher/servers/guard_checks.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
@@ -38,7 +39,9 @@ std::string ParentNameOf(const Launcher& launcher, const compute::VolumeEntry& v
   return found == cluster.volumes.end() ? "" : found->parent;
 }
 
-absl::Status CheckMayReset(const Launcher& launcher, const std::string& name) {
+absl::Status CheckMayReset(const Launcher& launcher, const compute::VolumeEntry& volume,
+                           servers::GuardOverrides overrides) {
+  const std::string& name = volume.name;
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), name));
   const std::string what = "cannot reset volume " + name;
   if (const auto mount = FindMount(launcher.dir(), name); mount && mount->serves.empty())
@@ -51,7 +54,9 @@ absl::Status CheckMayReset(const Launcher& launcher, const std::string& name) {
     return control::Refused({what, absl::StrCat("it has a ", NameOf(job.id.kind)),
                              control::Command(job.id.StopWords())});
   }
-  return absl::OkStatus();
+  GuardChecks checks;
+  checks.readers = VolumeReaders::Find(launcher.cluster(), &launcher.dir()).CheckNone(volume);
+  return RefuseIfGuarded(what, checks, overrides);
 }
 
 absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& request) {
@@ -153,7 +158,7 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
     return control::Refused(
         {"volume " + name + " is a shard of " + plan.server->shard.group, "", "name the group"});
   if (request.reset) {
-    RETURN_IF_ERROR(CheckMayReset(launcher, name));
+    RETURN_IF_ERROR(CheckMayReset(launcher, *plan.existing, request.overrides));
   } else if (request.expire_ms > 0 && plan.existing->policy.parent.empty()) {
     return control::Refused({"volume " + name + " cannot expire",
                              "an older release made it, and recorded none of its clones",

@@ -8,6 +8,7 @@
 
 #include "control/time_travel.h"
 #include "launcher/servers/site_commands.h"
+#include "servers/core/deletion_guards.h"
 
 namespace hexad::launcher {
 
@@ -18,8 +19,9 @@ struct BranchRequest {
   v1::CloneVolumeRequest clone;
   bool if_missing = false;
   bool reset = false;
-  std::optional<int64_t> expire_ms = {};  // 0: never. Default: as before
-  OwnSettings own = {};                   // without SQL, the branch keeps what it has
+  std::optional<int64_t> expire_ms = {};   // 0: never. Default: as before
+  OwnSettings own = {};                    // without SQL, the branch keeps what it has
+  servers::GuardOverrides overrides = {};  // of a reset
 };
 
 struct BranchPlan {

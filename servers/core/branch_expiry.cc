@@ -11,14 +11,20 @@ BranchExpiry::Verdict BranchExpiry::Judge(const compute::VolumePolicy& policy, F
                                           int64_t wall_ms, Instant now) {
   INVARIANT(policy.IsValid() && policy.expire_ms > 0);
   const int64_t idle_ms = wall_ms - policy.used_ms;
-  const bool had_client = std::exchange(had_client_, facts.has_client);
-  if (facts.has_client) {
+  const bool is_used = facts.has_client || facts.readers == GuardState::kObjects;
+  const bool had_client = std::exchange(had_client_, is_used);
+  if (is_used) {
     unused_since_.reset();
     return idle_ms >= kRecordEvery.millis() ? Verdict::kRecordUse : Verdict::kKeep;
   }
   if (std::exchange(uses_, policy.uses) != policy.uses || !unused_since_) unused_since_ = now;
   if (had_client) return Verdict::kRecordUse;
-  if (policy.is_protected || facts.has_job || facts.has_child) return Verdict::kKeep;
+  const auto state = [](bool objects) {
+    return objects ? GuardState::kObjects : GuardState::kClear;
+  };
+  // Nobody is there to see a backup end, so any job keeps the branch.
+  const DeletionFacts guards{state(policy.is_protected), facts.readers, state(facts.has_job)};
+  if (!BlockingGuards(guards, {}).empty() || facts.has_child) return Verdict::kKeep;
   INVARIANT(*unused_since_ <= now);
   const Duration needed = std::min(Duration::Millis(policy.expire_ms), kMinObservation);
   return idle_ms >= policy.expire_ms && now - *unused_since_ >= needed ? Verdict::kDrop

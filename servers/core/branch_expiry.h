@@ -10,6 +10,7 @@
 
 #include "compute/core/volume_policy.h"
 #include "quorum/base/instant.h"
+#include "servers/core/deletion_guards.h"
 
 namespace hexad::servers {
 
@@ -19,6 +20,7 @@ class BranchExpiry {
     bool has_client = false;  // or that cannot be ruled out
     bool has_job = false;     // a backup or mirror
     bool has_child = false;
+    GuardState readers = GuardState::kClear;
   };
   enum class Verdict : uint8_t { kKeep, kRecordUse, kDrop };
 
@@ -32,7 +34,7 @@ class BranchExpiry {
 
  private:
   uint64_t uses_ = 0;                    // of the last policy
-  std::optional<Instant> unused_since_;  // empty while it has a client, and at first
+  std::optional<Instant> unused_since_;  // empty while it has a client or a reader, and at first
   bool had_client_ = false;
 };
 

@@ -8,8 +8,11 @@
 #include <functional>
 #include <memory>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "quorum/log/boxcar.h"
+#include "storage-node/log/meta_keys.h"
+#include "storage-node/log/segment_state.h"
 #include "storage-node/store/rocksdb_database.h"
 #include "storage-node/store/rocksdb_iterator.h"
 #include "storage-node/store/store_directory.h"
@@ -151,6 +154,34 @@ absl::StatusOr<StoreContents> VerifyStore(const std::string& name, IfWhole then,
   if (then == IfWhole::kLeave) return contents;
   if (auto status = (*witness)->GiveBack(); !status.ok()) return (*directory)->Named(status);
   return contents;
+}
+
+absl::StatusOr<std::string> ListStoredRegisters(const std::string& name) {
+  std::string lines;
+  std::error_code error;
+  if (!fs::is_directory(name, error)) return lines;
+  const auto directory = OpenExisting(name);
+  if (!directory.ok()) return directory.status();
+  const auto state = InspectDirectory((*directory)->path());
+  if (state.ok() && *state == DirectoryState::kFresh) return lines;
+  auto witness = TakeWitness((*directory)->path());
+  if (!witness.ok()) return (*directory)->Named(witness.status());
+  const auto database = RocksDbDatabase::OpenToRead(**directory, StoreOptions(), **witness);
+  if (!database.ok()) return database.status();
+  const auto add = [&lines](std::string_view key, std::string_view sealed) -> absl::StatusOr<bool> {
+    const auto meta = ParseMetaKey(key);
+    if (!meta.ok() || meta->kind != MetaKind::kRegister) return true;
+    const auto value = OpenMeta(key, sealed);
+    if (!value.has_value()) return false;
+    const auto stored = DecodeRegister(*value);
+    if (!stored.ok()) return stored.status();
+    absl::StrAppend(&lines, absl::Base64Escape(meta->register_key), ",", stored->accepted.number,
+                    ",", stored->accepted.claimant, ",", absl::Base64Escape(stored->value), "\n");
+    return true;
+  };
+  const auto read = ReadFamily(**database, kMetaFamily, "meta entry", add);
+  if (!read.ok()) return read.status();
+  return lines;
 }
 
 absl::StatusOr<std::string> WhyStopped(const std::string& name) {

@@ -30,7 +30,7 @@ ScratchFolder::ScratchFolder() {
 
 ScratchFolder::~ScratchFolder() {
   if (fs::exists(cluster() + "/cluster.json")) {
-    const Outcome down = Run({"down", "--wipe"});
+    const Outcome down = Run({"down", "--wipe", "--ignore-protection", "--ignore-backup"});
     EXPECT_EQ(down.exit_code, 0) << down.Said();
   }
   std::error_code ignored;

@@ -7,8 +7,10 @@ from typing import Any
 
 from harness.commands import check
 
-# Takes the cluster down when this process ends, however it does.
-GUARDIAN = 'read line; exec "$0" down --wipe --dir "$1" >/dev/null 2>&1'
+# Takes the cluster down when this process ends, however it does. Benchmarks also run older releases, without the flags.
+GUARDIAN = """read line; exec >/dev/null 2>&1
+"$0" down --wipe --ignore-protection --ignore-backup --dir "$1" || exec "$0" down --wipe --dir "$1"
+"""
 
 
 class Cluster:

@@ -52,9 +52,13 @@ bool IsAssembled(const Launcher& launcher, const ShardSpec& group, int index) {
          known->shard.count == group.count;
 }
 
-BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int index) {
-  BranchRequest request{
-      .clone = {}, .if_missing = true, .reset = true, .own = {.shard = MemberOf(clone, index)}};
+BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int index,
+                         servers::GuardOverrides overrides) {
+  BranchRequest request{.clone = {},
+                        .if_missing = true,
+                        .reset = true,
+                        .own = {.shard = MemberOf(clone, index)},
+                        .overrides = overrides};
   request.clone.set_volume(parent.VolumeOf(index));
   request.clone.set_name(clone.VolumeOf(index));
   request.clone.mutable_target()->set_lsn(clone.clone_at.at(index - 1));
@@ -185,14 +189,14 @@ absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const L
 }
 
 absl::Status CloneGroup(Launcher& launcher, const ShardSpec& parent, const ShardSpec& clone,
-                        bool dry_run) {
+                        servers::GuardOverrides overrides, bool dry_run) {
   for (int index = 1; index <= clone.count; ++index)
-    RETURN_IF_ERROR(PlanBranch(launcher, ShardClone(parent, clone, index)).status());
+    RETURN_IF_ERROR(PlanBranch(launcher, ShardClone(parent, clone, index, overrides)).status());
   if (dry_run) return absl::OkStatus();
   RETURN_IF_ERROR(SaveShard(launcher, clone));
   RETURN_IF_ERROR(StopGroup(launcher, clone));
   for (int index = 1; index <= clone.count; ++index)
-    RETURN_IF_ERROR(EnsureBranch(launcher, ShardClone(parent, clone, index)).status());
+    RETURN_IF_ERROR(EnsureBranch(launcher, ShardClone(parent, clone, index, overrides)).status());
   return SaveShard(
       launcher,
       {.group = clone.group, .group_id = clone.group_id, .index = 1, .count = clone.count});

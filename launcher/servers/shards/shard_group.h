@@ -9,6 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "launcher/servers/branches.h"
+#include "servers/core/deletion_guards.h"
 
 namespace hexad::launcher {
 
@@ -43,6 +44,7 @@ absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, control::ShardSpec group
                                     const Lsns& targets);
 // Replaces any data of `clone`, which has the LSNs. With `dry_run`, it only refuses what it would refuse otherwise.
 absl::Status CloneGroup(Launcher& launcher, const control::ShardSpec& parent,
-                        const control::ShardSpec& clone, bool dry_run);
+                        const control::ShardSpec& clone, servers::GuardOverrides overrides,
+                        bool dry_run);
 
 }  // namespace hexad::launcher

@@ -1,5 +1,5 @@
 // The third part of --endpoint: three runners judge a branch, slowly and with wrong clocks, while
-// clients, backups, children and protections come and go. It checks that a branch is dropped only
+// clients, readers, backups, children and protections come and go. It checks that a branch is dropped only
 // without any of them, and that it is dropped in the end (I30).
 #include <array>
 #include <optional>
@@ -21,9 +21,10 @@ class ExpiryWorld {
   void Run() {
     constexpr int64_t kUsedUntilMs = 300'000;
     for (; !is_dropped_ && ms_ < 3'000'000; ms_ += 1'000) {
-      for (Use* use : {&client_, &backup_, &child_}) Step(*use, ms_ < kUsedUntilMs);
+      for (Use* use : {&client_, &reader_, &backup_, &child_}) Step(*use, ms_ < kUsedUntilMs);
       if (random_.OneIn(20)) policy_.is_protected = ms_ < kUsedUntilMs && random_.OneIn(4);
       for (Runner& runner : runners_) {
+        if (random_.OneIn(60)) runner.sees_holds = ms_ >= kUsedUntilMs || !random_.OneIn(3);
         if (!is_dropped_ && random_.OneIn(3)) Step(runner);
       }
     }
@@ -36,6 +37,7 @@ class ExpiryWorld {
   struct Runner {
     Expiry expiry;
     int64_t clock_error_ms = 0;
+    bool sees_holds = true;  // false while too few nodes respond
     std::optional<compute::VolumePolicy> read;
     std::optional<Expiry::Verdict> verdict;
   };
@@ -57,7 +59,9 @@ class ExpiryWorld {
     if (!runner.read) {
       runner.read = policy_;
     } else if (!runner.verdict) {
-      const Expiry::Facts facts{client_ != Use::kNone, backup_ != Use::kNone, child_ != Use::kNone};
+      Expiry::Facts facts{client_ != Use::kNone, backup_ != Use::kNone, child_ != Use::kNone};
+      if (reader_ != Use::kNone) facts.readers = servers::GuardState::kObjects;
+      if (!runner.sees_holds) facts.readers = servers::GuardState::kUnknown;
       runner.verdict = runner.expiry.Judge(*runner.read, facts, wall_ms, now);
     } else {
       if (runner.verdict == Expiry::Verdict::kRecordUse) policy_.NoteUse(wall_ms);
@@ -73,6 +77,7 @@ class ExpiryWorld {
     if (!is_dropped_) return;
     run_.Note(now, "a branch expires");
     run_.Expect(client_ != Use::kAcknowledged, "a branch with a client expires");
+    run_.Expect(reader_ != Use::kAcknowledged, "a branch with a reader expires");
     run_.Expect(backup_ != Use::kAcknowledged, "a branch with a backup expires");
     run_.Expect(child_ != Use::kAcknowledged, "a branch with a child expires");
     run_.Expect(!policy_.is_protected, "a protected branch expires");
@@ -84,6 +89,7 @@ class ExpiryWorld {
   compute::VolumePolicy policy_{.expire_ms = 10'000};
   std::array<Runner, 3> runners_;
   Use client_ = Use::kNone;
+  Use reader_ = Use::kNone;
   Use backup_ = Use::kNone;
   Use child_ = Use::kNone;
   int64_t ms_ = 0;

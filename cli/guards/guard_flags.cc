@@ -1,0 +1,32 @@
+#include "cli/guards/guard_flags.h"
+
+#include <CLI/App.hpp>
+#include <array>
+#include <cstddef>
+#include <iostream>
+
+#include "control/base/explain.h"
+#include "launcher/servers/guard_checks.h"
+
+namespace hexad::cli {
+
+void AddGuardFlags(CLI::App& command, std::initializer_list<servers::Guard> guards,
+                   servers::GuardOverrides& overrides) {
+  constexpr std::array kHelp = {"Delete protected volumes too",
+                                "Delete the data even if a snapshot mount or a program reads it",
+                                "Delete the data even if a backup lacks its last commits"};
+  const std::array values = {&overrides.protection, &overrides.readers, &overrides.backup};
+  for (const servers::Guard guard : guards) {
+    const auto index = static_cast<size_t>(guard);
+    command.add_flag(launcher::OverrideFlagOf(guard), *values.at(index), kHelp.at(index));
+  }
+}
+
+void WarnOfRefusal(const absl::Status& verdict) {
+  if (control::ExitCodeOf(verdict) != control::ExitCode::kRefused) return;
+  const control::Story story = control::StoryOf(verdict);
+  std::cerr << "warning: it would be refused as things are now: " << story.why
+            << "\n  next: " << story.next << "\n";
+}
+
+}  // namespace hexad::cli

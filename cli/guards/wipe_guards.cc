@@ -1,0 +1,152 @@
+#include "cli/guards/wipe_guards.h"
+
+#include <algorithm>
+#include <future>
+#include <map>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "cli/guards/backup_guard.h"
+#include "compute/repair/catalog.h"
+#include "control/base/explain.h"
+#include "control/jobs/job_codec.h"
+#include "control/volume_policy.h"
+#include "launcher/machine/run_program.h"
+#include "launcher/servers/guard_checks.h"
+#include "process/status_macros.h"
+
+namespace hexad::cli {
+namespace {
+
+using RegisterValues = std::map<std::string, std::string>;
+
+absl::StatusOr<GuardedVolumes> GuardedVolumesIn(const RegisterValues& values,
+                                                const launcher::ClusterDir& dir) {
+  GuardedVolumes guarded;
+  for (const auto& [key, value] : values) {
+    if (!key.starts_with(compute::kNamePrefix)) continue;
+    const std::string name = key.substr(sizeof compute::kNamePrefix - 1);
+    ASSIGN_OR_RETURN(const v1::NameValue wire, compute::ParseName(name, value));
+    if (compute::IsFreeName(value, wire)) continue;
+    if (compute::PolicyOf(wire).is_protected) guarded.protected_names.push_back(name);
+    const control::JobId id{control::JobKind::kBackup, name};
+    const auto stored = values.find(control::JobSpecKey(id));
+    if (stored == values.end() || stored->second.empty()) continue;
+    const auto job = control::DecodeJobSpec(id, stored->second);
+    if (!job.ok() || !launcher::IsJobOfAnotherDirectory(dir, *job).value_or(false))
+      guarded.backed_up.push_back(name);
+  }
+  return guarded;
+}
+
+// Of `hexad-storage-node --registers`. The highest ballot wins. False if a line makes no sense.
+bool MergeListedRegisters(const std::string& listing,
+                          std::map<std::string, quorum::RegisterState>& newest) {
+  for (const absl::string_view line : absl::StrSplit(listing, '\n', absl::SkipEmpty())) {
+    const std::vector<absl::string_view> fields = absl::StrSplit(line, ',');
+    std::string key;
+    quorum::RegisterState state;
+    if (fields.size() != 4 || !absl::Base64Unescape(fields[0], &key) ||
+        !absl::SimpleAtoi(fields[1], &state.accepted.number) ||
+        !absl::SimpleAtoi(fields[2], &state.accepted.claimant) ||
+        !absl::Base64Unescape(fields[3], &state.value)) {
+      return false;
+    }
+    if (state.accepted > newest[key].accepted) newest[key] = std::move(state);
+  }
+  return true;
+}
+
+absl::Status CheckNoneProtected(const std::vector<std::string>& names) {
+  constexpr size_t kMaxShown = 5;
+  if (names.empty()) return absl::OkStatus();
+  const auto shown = static_cast<ptrdiff_t>(std::min(names.size(), kMaxShown));
+  std::string list = absl::StrJoin(names.begin(), names.begin() + shown, ", ");
+  if (names.size() > kMaxShown) absl::StrAppend(&list, " and ", names.size() - kMaxShown, " more");
+  return control::Refused(
+      {names.size() == 1 ? "volume " + list + " is protected"
+                         : "volumes " + list + " are protected",
+       "", "while the cluster runs: " + control::Command({"volume", "unprotect", names.front()})});
+}
+
+absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string& name,
+                           bool dry_run) {
+  const auto volume = control::FindVolume(launcher.cluster(), name);
+  if (absl::IsNotFound(volume.status())) return absl::OkStatus();
+  auto backup = volume.ok() ? BackupGuard::Of(launcher, *volume) : volume.status();
+  if (!backup.ok()) {
+    const control::Story cause = control::StoryOf(backup.status());
+    return control::Failed(backup.status().code(), {"the backup of " + name + " cannot be checked",
+                                                    cause.what, cause.next});
+  }
+  if (!backup->has_value()) return absl::OkStatus();
+  return dry_run ? (*backup)->Check() : (*backup)->CatchUpAndCheck();
+}
+
+}  // namespace
+
+absl::StatusOr<GuardedVolumes> AskNodesForGuards(const launcher::Launcher& launcher) {
+  constexpr Duration kTimeout = Duration::Seconds(2);
+  const auto& nodes = launcher.record().nodes;
+  const auto up = std::ranges::count_if(nodes, [&](const launcher::NodeRecord& node) {
+    return launcher.StateOf(node.id) == launcher::ProcessState::kUp;
+  });
+  if (2 * up <= std::ssize(nodes)) return absl::UnavailableError("too few nodes are up");
+  ASSIGN_OR_RETURN(const auto calls, launcher.cluster().ConnectNodes());
+  compute::RegisterClient registers(calls);
+  ASSIGN_OR_RETURN(RegisterValues values, registers.ReadAll(compute::kNamePrefix, kTimeout));
+  ASSIGN_OR_RETURN(
+      RegisterValues jobs,
+      registers.ReadAll(control::JobSpecKey({control::JobKind::kBackup, ""}), kTimeout));
+  values.merge(jobs);
+  return GuardedVolumesIn(values, launcher.dir());
+}
+
+absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& launcher) {
+  std::vector<std::future<launcher::ProgramResult>> listings;
+  for (const launcher::NodeRecord& node : launcher.record().nodes) {
+    const std::vector<std::string> argv = {launcher.options().bin_dir + "/hexad-storage-node",
+                                           "--registers", launcher.dir().data_folder(node.id)};
+    listings.push_back(std::async(std::launch::async, launcher::RunProgram, argv));
+  }
+  std::map<std::string, quorum::RegisterState> newest;
+  std::string error;
+  for (auto& listing : listings) {
+    const launcher::ProgramResult result = listing.get();
+    if (!result.ok || !MergeListedRegisters(result.text, newest))
+      error = result.text.empty() ? "hexad-storage-node crashed" : result.text;
+  }
+  if (newest.empty() && !error.empty()) {
+    return control::Failed(absl::StatusCode::kUnavailable,
+                           {"no node's data can be read to find protections and backups", error,
+                            control::Command({"doctor"})});
+  }
+  RegisterValues values;
+  for (auto& [key, state] : newest) values[key] = std::move(state.value);
+  return GuardedVolumesIn(values, launcher.dir());
+}
+
+absl::StatusOr<GuardedVolumes> FindGuardedVolumes(const launcher::Launcher& launcher) {
+  auto guarded = AskNodesForGuards(launcher);
+  return guarded.ok() ? guarded : ReadGuardsFromDisks(launcher);
+}
+
+absl::Status AskWipeGuards(const launcher::Launcher& launcher, const std::string& what,
+                           const absl::StatusOr<GuardedVolumes>& guarded,
+                           servers::GuardOverrides overrides, bool dry_run) {
+  launcher::GuardChecks checks{guarded.status(), absl::OkStatus(), guarded.status()};
+  if (guarded.ok()) {
+    checks.protection = CheckNoneProtected(guarded->protected_names);
+    for (const std::string& name : guarded->backed_up) {
+      if (checks.backup.ok() && !overrides.backup)
+        checks.backup = CheckBackupOf(launcher, name, dry_run);
+    }
+  }
+  return launcher::RefuseIfGuarded(what, checks, overrides);
+}
+
+}  // namespace hexad::cli

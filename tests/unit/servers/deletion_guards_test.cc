@@ -1,0 +1,64 @@
+#include "servers/core/deletion_guards.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <array>
+#include <cstdint>
+
+#include "servers/core/branch_expiry.h"
+
+namespace hexad::servers {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using enum GuardState;
+
+TEST(DeletionGuards, WhatWasNotCheckedBlocks) {
+  EXPECT_THAT(BlockingGuards({}, {}),
+              ElementsAre(Guard::kProtection, Guard::kReaders, Guard::kBackup));
+  EXPECT_THAT(BlockingGuards({kClear, kClear, kClear}, {}), IsEmpty());
+}
+
+TEST(DeletionGuards, EachYieldsOnlyToItsOwnOverride) {
+  struct Case {
+    Guard guard;
+    GuardState DeletionFacts::* fact;
+    bool GuardOverrides::* overridden;
+  };
+  constexpr std::array kCases = {
+      Case{Guard::kProtection, &DeletionFacts::protection, &GuardOverrides::protection},
+      Case{Guard::kReaders, &DeletionFacts::readers, &GuardOverrides::readers},
+      Case{Guard::kBackup, &DeletionFacts::backup, &GuardOverrides::backup}};
+  for (const Case& one : kCases) {
+    for (const GuardState state : {kUnknown, kObjects}) {
+      DeletionFacts facts{kClear, kClear, kClear};
+      facts.*one.fact = state;
+      GuardOverrides others{true, true, true};
+      others.*one.overridden = false;
+      EXPECT_THAT(BlockingGuards(facts, others), ElementsAre(one.guard));
+      GuardOverrides own;
+      own.*one.overridden = true;
+      EXPECT_THAT(BlockingGuards(facts, own), IsEmpty());
+    }
+  }
+}
+
+TEST(DeletionGuards, AReaderUsesABranchAndAPossibleOneKeepsIt) {
+  using Verdict = BranchExpiry::Verdict;
+  BranchExpiry expiry;
+  const auto judge = [&expiry](GuardState readers, int64_t seconds) {
+    return expiry.Judge({.expire_ms = 10'000}, {.readers = readers}, seconds * 1'000,
+                        Instant() + Duration::Seconds(seconds));
+  };
+  EXPECT_EQ(judge(kClear, 0), Verdict::kKeep);
+  EXPECT_EQ(judge(kUnknown, 100), Verdict::kKeep);
+  EXPECT_EQ(judge(kObjects, 101), Verdict::kRecordUse);
+  EXPECT_EQ(judge(kClear, 102), Verdict::kRecordUse);
+  EXPECT_EQ(judge(kClear, 111), Verdict::kKeep);
+  EXPECT_EQ(judge(kClear, 112), Verdict::kDrop);
+}
+
+}  // namespace
+}  // namespace hexad::servers
