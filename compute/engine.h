@@ -334,6 +334,8 @@ struct VolumeEntry {
   quorum::ReplicationState replication = {};  // at first, as `retention`
   VolumePolicy policy = {};
 
+  VolumeId id() const { return policy.id == VolumeId() ? VolumeId(timeline.value()) : policy.id; }
+
   // What volume recovery starts from.
   quorum::Manifest NamedManifest() const {
     quorum::Manifest named;
@@ -354,6 +356,7 @@ struct CloneSpec {
   backtrack::CloneTarget at = backtrack::CloneNow();  // where it leaves its parent
   // A VDL of the parent that the caller knows of, which the nodes then need not confirm.
   Lsn at_least;
+  VolumeId id = {};  // for a reset, or for settings that were stored first; default: a new one
 };
 
 struct ClonedVolume {

@@ -81,6 +81,8 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   wire.set_upgrade_lsn(spec.upgrade.lsn);
   wire.set_has_init_sql(spec.has_init_sql);
   if (spec.shard.exists()) EncodeShardSpec(spec.shard, *wire.mutable_shard());
+  wire.set_volume_id(spec.volume_id.value());
+  wire.set_cloning_from(spec.cloning_from.value());
   return wire.SerializeAsString();
 }
 
@@ -104,7 +106,9 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .program_dirs = {wire.program_dirs().begin(), wire.program_dirs().end()},
                   .upgrade = {wire.upgrade_version(), wire.upgrade_lsn()},
                   .has_init_sql = wire.has_init_sql(),
-                  .shard = DecodeShardSpec(wire.shard())};
+                  .shard = DecodeShardSpec(wire.shard()),
+                  .volume_id = compute::VolumeId(wire.volume_id()),
+                  .cloning_from = compute::VolumeId(wire.cloning_from())};
   if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
   spec.yielding.assign(wire.yielding().begin(), wire.yielding().end());

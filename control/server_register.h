@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "compute/engine.h"
 #include "control/connections.h"
 #include "process/cache_settings.h"
 
@@ -90,6 +91,9 @@ struct ServerSpec {
   UpgradeSpec upgrade = {};
   bool has_init_sql = false;  // it must not start without servers/init_scripts.h
   ShardSpec shard = {};
+  compute::VolumeId volume_id = {};  // whose settings these are (launcher/servers/leftovers.h)
+  // The parent, during a reset or a group's clone. The same command continues with this spec.
+  compute::VolumeId cloning_from = {};
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;

@@ -31,6 +31,7 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
   compute::CloneSpec spec;
   spec.parent = request.volume();
   spec.name = request.name();
+  spec.id = compute::VolumeId(request.id());
   spec.at_least = at_least;
   if (request.has_target()) {
     std::visit([&](const auto& at) { spec.at = at; }, TargetOf(request.target()));

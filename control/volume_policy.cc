@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "compute/repair/catalog.h"
+#include "compute/repair/drops.h"
 #include "control/base/explain.h"
 #include "process/status_macros.h"
 
@@ -39,6 +40,26 @@ absl::Status ProtectVolume(const Connections& cluster, const std::string& name) 
 absl::Status RecordVolumeUse(const Connections& cluster, const compute::VolumeEntry& volume) {
   if (volume.policy.expire_ms == 0) return absl::OkStatus();
   return ChangeVolumePolicy(cluster, volume, [](compute::VolumePolicy&) {});
+}
+
+absl::Status CheckOwnsSettings(const Connections& cluster, const std::string& name,
+                               compute::VolumeId owner) {
+  ASSIGN_OR_RETURN(const compute::VolumeEntry volume, FindVolume(cluster, name));
+  return volume.policy.Owns(owner) ? absl::OkStatus()
+                                   : absl::NotFoundError("volume " + name + " has no server");
+}
+
+absl::Status DropFoundVolume(const Connections& cluster, const compute::VolumeEntry& volume,
+                             bool force) {
+  ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
+  compute::RegisterClient registers(nodes);
+  RETURN_IF_ERROR(compute::ConfirmName(registers, volume.name, volume.timeline));
+  absl::Status dropped =
+      compute::DropVolume(nodes, volume.timeline, {volume.name, volume.first_pg.pg}, force);
+  // That is also the code if the name is taken.
+  if (absl::IsFailedPrecondition(dropped))
+    RETURN_IF_ERROR(compute::ConfirmName(registers, volume.name, volume.timeline));
+  return dropped;
 }
 
 absl::Status RefuseIfProtected(const Connections& cluster, const std::string& name) {

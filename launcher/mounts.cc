@@ -229,6 +229,8 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   if (spec.metrics_port != 0) {
     command.insert(command.end(), {"--metrics", absl::StrCat("127.0.0.1:", spec.metrics_port)});
   }
+  if (spec.volume_id != 0)
+    command.insert(command.end(), {"--volume-id", absl::StrCat(spec.volume_id)});
   if (spec.hidden) command.emplace_back("--private");
   if (spec.syncs_on_close) command.emplace_back("--sync-on-close");
   if (spec.pauses_syncs) command.emplace_back("--pause-syncs");

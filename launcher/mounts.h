@@ -39,6 +39,7 @@ struct MountSpec {
   bool use_reserve = false;           // of the nodes' disks
   process::CacheSettings cache = {};  // overrides the cluster's
   bool syncs_on_close = false;        // Redis acknowledges a slot's move without an fsync
+  uint64_t volume_id = 0;             // refuses a later volume of that name; 0: takes any
 };
 
 struct Mount {

@@ -62,6 +62,8 @@ void SavedServerFields(control::JsonValue json, SavedServer& server) {
   json.OmittedIf(spec.upgrade.version.empty(), "upgrade", spec.upgrade, UpgradeSpecFields);
   json.OmittedIf(!spec.has_init_sql, "has_init_sql", spec.has_init_sql);
   json.OmittedIf(!spec.shard.exists(), "shard", spec.shard, ShardSpecFields);
+  json.OmittedIf(spec.volume_id == compute::VolumeId(), "volume_id", spec.volume_id);
+  json.OmittedIf(spec.cloning_from == compute::VolumeId(), "cloning_from", spec.cloning_from);
   json.Field("error", server.error, StoryFields);
 }
 

@@ -69,6 +69,12 @@ absl::Status UnknownVolume(const std::string& name) {
                                                        "", control::Command({"volume", "list"})});
 }
 
+absl::Status CannotFindVolume(const std::string& name, const absl::Status& cause) {
+  return control::Failed(cause.code(),
+                         {absl::StrCat("cannot find out whether volume ", name, " exists"),
+                          std::string(cause.message()), control::Command({"status"})});
+}
+
 compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
                                          compute::CreateOptions options) {
   if (!record.three_copies) return options;
@@ -81,11 +87,7 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options) {
   absl::Status found = cluster.Find(name).status();
   if (found.ok()) return found;
-  if (!absl::IsNotFound(found)) {
-    return control::Failed(found.code(),
-                           {absl::StrCat("cannot find out whether volume ", name, " exists"),
-                            std::string(found.message()), control::Command({"status"})});
-  }
+  if (!absl::IsNotFound(found)) return CannotFindVolume(name, found);
   if (absl::Status free = CheckIsNoGroup(launcher, name); !free.ok()) return free;
   const absl::Status created = cluster.Create(name, WithDefaultQuorum(launcher.record(), options));
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();

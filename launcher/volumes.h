@@ -31,6 +31,7 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
 
 // NOT_FOUND, with the command that lists the volumes.
 absl::Status UnknownVolume(const std::string& name);
+absl::Status CannotFindVolume(const std::string& name, const absl::Status& cause);
 
 // From the register on hosts, and otherwise from its local copy. NOT_FOUND if the volume has no server.
 absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,

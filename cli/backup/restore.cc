@@ -18,6 +18,7 @@
 #include "control/time_travel.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -249,6 +250,7 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   const auto point = PlanRestore(&*cluster, *archive, *target, options);
   if (!point.ok()) return point.status();
   PrintPlan(session, *point, /*dry_run=*/false);
+  RETURN_IF_ERROR(launcher::PrepareName(*launcher, name));
   const auto site = cluster->ConnectSite({});
   if (!site.ok()) return site.status();
   return RestoreCommandRun(session, options, *launcher, name)

@@ -21,8 +21,6 @@
 namespace hexad::cli {
 namespace {
 
-using control::Verification;
-
 constexpr uint32_t kBackupOptionsLevel = 3;
 
 absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
@@ -38,7 +36,8 @@ absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
   spec.keep = *keep;
   spec.refreshes = options.refreshes.value_or(spec.refreshes);
   if (options.verify.empty()) return spec;
-  for (const auto how : {Verification::kFull, Verification::kSample, Verification::kOff}) {
+  for (const auto how : {control::Verification::kFull, control::Verification::kSample,
+                         control::Verification::kOff}) {
     spec.verification = how;
     if (options.verify == NameOf(how)) return spec;
   }

@@ -98,14 +98,16 @@ absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
   const auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
   if (!cluster.ok()) return cluster.status();
   for (const std::string& name : names) {
-    const auto fence =
-        AskDropGuards(launcher, name, {}, force ? DropStage::kFence : DropStage::kCheck);
-    if (control::ExitCodeOf(fence.status()) == control::ExitCode::kRefused) {
+    const auto volume = (*cluster)->Find(name);
+    if (absl::IsNotFound(volume.status())) continue;
+    absl::Status guarded =
+        volume.ok() ? DropGuards::Check(launcher, *volume, {}).status() : volume.status();
+    if (control::ExitCodeOf(guarded) == control::ExitCode::kRefused) {
       // A benchmark has no flags for the guards.
-      const control::Story story = control::StoryOf(fence.status());
+      const control::Story story = control::StoryOf(guarded);
       return control::Refused({story.what, story.why, control::Command({"volume", "drop", name})});
     }
-    if (!fence.ok()) return fence.status();
+    if (!guarded.ok()) return guarded;
     absl::Status dropped;
     RetryWhileWriterIsHeard([&] {
       dropped = (*cluster)->Drop(name, force);

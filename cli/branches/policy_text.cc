@@ -27,7 +27,7 @@ std::string ExpiryText(const control::VolumePicture& volume, const control::Clus
     if (job.id.volume == volume.name) return absl::StrCat("kept for its ", NameOf(job.id.kind));
   }
   for (const control::VolumePicture& other : cluster.volumes) {
-    if (other.policy.parent == volume.name) return "kept for " + other.name;
+    if (other.policy.IsCloneOf(volume.name, policy)) return "kept for " + other.name;
   }
   if (!volume.writer.empty())
     return DurationText(absl::Milliseconds(policy.expire_ms)) + " after use";

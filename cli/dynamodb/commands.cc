@@ -15,6 +15,7 @@
 #include "control/base/paste.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/dynamodb/serve_tables.h"
+#include "launcher/servers/leftovers.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -38,6 +39,7 @@ absl::Status RunDynamodb(const Session& session, const std::string& volume,
   launcher::LauncherOptions options = opened.options();
   options.say = [](const std::string& line) { std::cerr << line << "\n"; };
   launcher::Launcher launcher(opened.dir(), options);
+  RETURN_IF_ERROR(launcher::PrepareName(launcher, volume));
   ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher, volume));
   ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, launcher::DynamodbAccessOf(launcher.dir()));
   if (throttles.has_value()) {

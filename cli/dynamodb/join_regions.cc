@@ -22,6 +22,7 @@
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
+#include "launcher/servers/leftovers.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -100,6 +101,7 @@ class RegionJoin {
   absl::Status ServeAndAdd(const std::string& directory) {
     ASSIGN_OR_RETURN(const launcher::ClusterDir dir, launcher::ClusterDir::Open(directory));
     launcher::Launcher other(dir, session_.LauncherOptions());
+    RETURN_IF_ERROR(launcher::PrepareName(other, volume_));
     RETURN_IF_ERROR(launcher::ServeTables(other, volume_).status());
     return Add(directory);
   }

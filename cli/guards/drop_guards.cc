@@ -1,8 +1,8 @@
 #include "cli/guards/drop_guards.h"
 
-#include <optional>
+#include <string>
 
-#include "cli/guards/backup_guard.h"
+#include "backtrack/live_writer.h"
 #include "cli/guards/guard_flags.h"
 #include "control/base/explain.h"
 #include "control/volume_policy.h"
@@ -11,63 +11,69 @@
 #include "quorum/sets/replication.h"
 
 namespace hexad::cli {
-namespace {
 
-// Leaves `fence` empty if the volume is no primary, and so has no commits of its own to come.
-absl::Status FenceAndCheckBackup(const launcher::Launcher& launcher, const std::string& name,
-                                 BackupGuard& backup, std::shared_ptr<compute::Volume>& fence) {
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  const auto opened = engine->Open(name, {});
-  if (opened.status().GetPayload(quorum::kVolumeRolePayload).has_value()) return absl::OkStatus();
-  if (!opened.ok()) {
-    return control::Failed(opened.status().code(),
-                           {"its writer cannot be fenced, so the backup may miss commits",
-                            std::string(opened.status().message()), control::Command({"status"})});
-  }
-  fence = *opened;
-  RETURN_IF_ERROR(backup.CatchUpAndCheck(fence->vdl()));
-  if (fence->Status().mode != compute::VolumeMode::kFenced) return absl::OkStatus();
-  return control::Refused(
-      {"another writer has opened it, whose commits the backup may lack", "", "stop that writer"});
+absl::StatusOr<DropGuards> DropGuards::Check(const launcher::Launcher& launcher,
+                                             const compute::VolumeEntry& volume,
+                                             servers::GuardOverrides overrides) {
+  DropGuards guards(volume);
+  RETURN_IF_ERROR(guards.Ask(launcher, overrides, /*waits=*/true));
+  return guards;
 }
 
-}  // namespace
+void DropGuards::Warn(const launcher::Launcher& launcher, const compute::VolumeEntry& volume,
+                      servers::GuardOverrides overrides) {
+  WarnOfRefusal(DropGuards(volume).Ask(launcher, overrides, /*waits=*/false));
+}
 
-absl::StatusOr<std::shared_ptr<compute::Volume>> AskDropGuards(const launcher::Launcher& launcher,
-                                                               const std::string& name,
-                                                               servers::GuardOverrides overrides,
-                                                               DropStage stage) {
-  const std::string what = "cannot drop volume " + name;
-  std::shared_ptr<compute::Volume> fence;
-  const auto volume = control::FindVolume(launcher.cluster(), name);
-  if (absl::IsNotFound(volume.status())) return fence;
-  RETURN_IF_ERROR(volume.status());
-  if (volume->policy.is_protected)
-    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), name));
-
+absl::Status DropGuards::Ask(const launcher::Launcher& launcher, servers::GuardOverrides overrides,
+                             bool waits) {
+  if (volume_.policy.is_protected)
+    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), volume_.name));
   launcher::GuardChecks checks;
-  std::optional<BackupGuard> backup;
   if (!overrides.backup) {
-    const auto found = BackupGuard::Of(launcher, *volume);
+    const auto found = BackupGuard::Of(launcher, volume_);
     checks.backup = found.status();
-    backup = found.value_or(std::nullopt);
+    backup_ = found.value_or(std::nullopt);
   }
-  if (backup)
-    checks.backup = stage == DropStage::kDryRun ? backup->Check() : backup->CatchUpAndCheck();
+  if (backup_) checks.backup = waits ? backup_->CatchUpAndCheck() : backup_->Check();
   if (!overrides.readers) {
     checks.readers =
-        launcher::VolumeReaders::Find(launcher.cluster(), &launcher.dir()).CheckNone(*volume);
+        launcher::VolumeReaders::Find(launcher.cluster(), &launcher.dir()).CheckNone(volume_);
   }
-  RETURN_IF_ERROR(launcher::RefuseIfGuarded(what, checks, overrides));
-  if (!backup || stage != DropStage::kFence) return fence;
-  checks.backup = FenceAndCheckBackup(launcher, name, *backup, fence);
-  RETURN_IF_ERROR(launcher::RefuseIfGuarded(what, checks, overrides));
-  return fence;
+  return launcher::RefuseIfGuarded("cannot drop volume " + volume_.name, checks, overrides);
 }
 
-void WarnOfDropGuards(const launcher::Launcher& launcher, const std::string& name,
-                      servers::GuardOverrides overrides) {
-  WarnOfRefusal(AskDropGuards(launcher, name, overrides, DropStage::kDryRun).status());
+absl::Status DropGuards::KeepWritersOff(const launcher::Launcher& launcher, bool force) {
+  launcher::GuardChecks checks;
+  checks.backup = OpenAndCheckBackup(launcher, force);
+  if (backtrack::IsLiveWriter(checks.backup)) {
+    return control::Refused(
+        {"volume " + volume_.name + " is in use", std::string(checks.backup.message()),
+         "to override: " + control::Command({"volume", "drop", volume_.name, "--force"})});
+  }
+  const char* fenced = force && is_writer() ? ", whose writer is fenced now" : "";
+  return launcher::RefuseIfGuarded("cannot drop volume " + volume_.name + fenced, checks, {});
+}
+
+absl::Status DropGuards::OpenAndCheckBackup(const launcher::Launcher& launcher, bool force) {
+  if (!backup_) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  compute::OpenOptions options;
+  options.automatic = !force;
+  const auto opened = engine->Open(volume_.name, options);
+  // A volume that is no primary has no commits of its own to come.
+  if (opened.status().GetPayload(quorum::kVolumeRolePayload).has_value()) return absl::OkStatus();
+  if (backtrack::IsLiveWriter(opened.status())) return opened.status();
+  if (!opened.ok()) {
+    return control::Failed(opened.status().code(),
+                           {"writers cannot be kept off, so the backup may miss commits",
+                            std::string(opened.status().message()), control::Command({"status"})});
+  }
+  writer_ = *opened;
+  RETURN_IF_ERROR(backup_->CatchUpAndCheck(writer_->vdl()));
+  if (writer_->Status().mode != compute::VolumeMode::kFenced) return absl::OkStatus();
+  return control::Refused(
+      {"another writer has opened it, whose commits the backup may lack", "", "stop that writer"});
 }
 
 }  // namespace hexad::cli

@@ -1,34 +1,44 @@
-// Asks the guards of one volume before it is dropped. Its protection has no override here.
+// The guards of one volume that is to be dropped. Its protection has no override here.
 #pragma once
 
-#include <cstdint>
 #include <memory>
-#include <string>
+#include <optional>
+#include <utility>
 
 #include "absl/status/statusor.h"
+#include "cli/guards/backup_guard.h"
 #include "compute/engine.h"
 #include "launcher/launcher.h"
 #include "servers/core/deletion_guards.h"
 
 namespace hexad::cli {
 
-enum class DropStage : uint8_t {
-  kDryRun,  // it changes nothing, and does not wait for a backup
-  kCheck,   // no writer is disturbed
-  // For a drop that ignores a writer, whose next commits the backup would lose. So if the guards are
-  // clear and there is a backup, it fences the writer, and checks the backup again.
-  kFence,
+class DropGuards {
+ public:
+  // Waits some seconds for a healthy backup, and disturbs no writer.
+  static absl::StatusOr<DropGuards> Check(const launcher::Launcher& launcher,
+                                          const compute::VolumeEntry& volume,
+                                          servers::GuardOverrides overrides);
+  // For a dry run: prints to stderr why Check would refuse now, if it would.
+  static void Warn(const launcher::Launcher& launcher, const compute::VolumeEntry& volume,
+                   servers::GuardOverrides overrides);
+
+  // A backup would lose whatever is committed after Check. So if there is one, this opens the volume for
+  // writing, and checks the backup again. Only `force` fences a live writer.
+  absl::Status KeepWritersOff(const launcher::Launcher& launcher, bool force);
+  // Keep this object until the volume is dropped. The drop then has to ignore its writer.
+  bool is_writer() const { return writer_ != nullptr; }
+
+ private:
+  explicit DropGuards(compute::VolumeEntry volume) : volume_(std::move(volume)) {}
+
+  absl::Status Ask(const launcher::Launcher& launcher, servers::GuardOverrides overrides,
+                   bool waits);
+  absl::Status OpenAndCheckBackup(const launcher::Launcher& launcher, bool force);
+
+  compute::VolumeEntry volume_;
+  std::optional<BackupGuard> backup_;  // unless there is none, or it is ignored
+  std::shared_ptr<compute::Volume> writer_;
 };
-
-// Keep the result until the volume is dropped: it may be the handle that keeps other writers off. OK
-// without such a volume, which the drop reports.
-absl::StatusOr<std::shared_ptr<compute::Volume>> AskDropGuards(const launcher::Launcher& launcher,
-                                                               const std::string& name,
-                                                               servers::GuardOverrides overrides,
-                                                               DropStage stage);
-
-// For a dry run: prints to stderr why the drop would be refused now, if it would.
-void WarnOfDropGuards(const launcher::Launcher& launcher, const std::string& name,
-                      servers::GuardOverrides overrides);
 
 }  // namespace hexad::cli

@@ -115,14 +115,18 @@ absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& lau
   }
   std::map<std::string, quorum::RegisterState> newest;
   std::string error;
+  size_t unreadable = 0;
   for (auto& listing : listings) {
     const launcher::ProgramResult result = listing.get();
-    if (!result.ok || !MergeListedRegisters(result.text, newest))
-      error = result.text.empty() ? "hexad-storage-node crashed" : result.text;
+    if (result.ok && MergeListedRegisters(result.text, newest)) continue;
+    error = result.text.empty() ? "hexad-storage-node crashed" : result.text;
+    ++unreadable;
   }
-  if (newest.empty() && !error.empty()) {
+  // A majority of at most six voters has each change.
+  const size_t majority = std::min<size_t>(listings.size(), 6) / 2 + 1;
+  if (unreadable >= (newest.empty() ? 1 : majority)) {
     return control::Failed(absl::StatusCode::kUnavailable,
-                           {"no node's data can be read to find protections and backups", error,
+                           {"too few disks can be read to find protections and backups", error,
                             control::Command({"doctor"})});
   }
   RegisterValues values;

@@ -21,7 +21,8 @@ struct GuardedVolumes {
 
 // UNAVAILABLE without a quorum.
 absl::StatusOr<GuardedVolumes> AskNodesForGuards(const launcher::Launcher& launcher);
-// From the disks of the nodes that are down, which need no quorum. It fails only if some disk has data, and none can be read.
+// From the disks of the nodes that are down, which need no quorum. It fails if so many cannot be
+// read that they could hide a change.
 absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& launcher);
 // The first, or else the second.
 absl::StatusOr<GuardedVolumes> FindGuardedVolumes(const launcher::Launcher& launcher);

@@ -14,6 +14,7 @@
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
 #include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/leftovers.h"
 
 namespace hexad::cli {
 namespace {
@@ -41,7 +42,8 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
   if (absl::Status formed = launcher::FormHosts(launcher); !formed.ok()) return formed;
   if (absl::Status ready = launcher::AwaitHostComputes(launcher); !ready.ok()) return ready;
   for (const std::string& volume : std::vector(launcher.record().deployment.dynamodb.volumes)) {
-    const auto url = launcher::ServeTables(launcher, volume);
+    const absl::Status prepared = launcher::PrepareName(launcher, volume);
+    const auto url = prepared.ok() ? launcher::ServeTables(launcher, volume) : prepared;
     if (control::IsRoleRefusal(url.status())) {
       launcher.options().say("DynamoDB does not serve " + volume + ", which is not the primary");
       continue;

@@ -4,9 +4,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
-#include "launcher/jobs/job_cluster.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/runner/runner.h"
 
@@ -63,29 +61,6 @@ void AddRunner(CLI::App& app, Session& session) {
       return done;
     };
   });
-}
-
-absl::Status StopJobsOf(const Session& session, const std::string& volume, bool dry_run) {
-  const auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  auto nodes = launcher->cluster().ConnectNodes();
-  if (!nodes.ok()) return nodes.status();
-  const auto jobs = control::JobRegisters(*std::move(nodes)).List();
-  if (!jobs.ok()) return jobs.status();
-  for (const control::JobStatus& job : *jobs) {
-    if (job.id.volume != volume || absl::IsNotFound(job.spec.status())) continue;
-    if (!dry_run) {
-      const auto cluster = launcher::JobCluster::Open(session.dir, "", session.LauncherOptions());
-      absl::Status stopped = cluster.ok() ? cluster->Stop(job.id) : cluster.status();
-      if (stopped.ok()) stopped = cluster->ForgetCredentials(job.id);
-      if (!stopped.ok() && !absl::IsNotFound(stopped)) return stopped;
-    }
-    session.Say(absl::StrCat("its ", NameOf(job.id.kind), dry_run ? " would stop; " : " stopped; ",
-                             job.id.kind == control::JobKind::kBackup
-                                 ? "the archive stays"
-                                 : "the other cluster's volume stays"));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace hexad::cli

@@ -12,6 +12,7 @@
 #include "control/callers.h"
 #include "control/servers/init_scripts.h"
 #include "control/servers/server_wait.h"
+#include "control/volume_policy.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/site_commands.h"
@@ -75,18 +76,19 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
 absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& primary,
                                 const std::string& volume) {
   auto theirs = control::ServerRegister(primary.jobs.cluster(), volume).Read();
-  if (absl::IsNotFound(theirs.status())) return absl::OkStatus();
-  if (!theirs.ok()) return theirs.status();
+  const absl::Status found =
+      theirs.ok() ? control::CheckOwnsSettings(primary.jobs.cluster(), volume, theirs->volume_id)
+                  : theirs.status();
+  if (!found.ok()) return absl::IsNotFound(found) ? absl::OkStatus() : found;
   auto options = LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs});
   if (!options.ok()) return options.status();
   theirs->options = *std::move(options);
-  theirs->origin.clear();  // a volume of the other cluster
+  theirs->origin.clear();  // these are volumes of the other cluster
+  theirs->volume_id = theirs->cloning_from = {};
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(primary.jobs.cluster(), volume, *theirs));
-  if (theirs->has_init_sql)
-    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), volume, scripts));
-  ASSIGN_OR_RETURN(const auto warnings,
-                   launcher::CommandsOf(launcher).save_stopped(launcher, {volume, *theirs}));
+  launcher::SavedServer ours{volume, *theirs};
+  ASSIGN_OR_RETURN(const auto warnings, launcher::SaveServerWithScripts(launcher, ours, scripts));
   for (const std::string& warning : warnings) std::cerr << "warning: " << warning << "\n";
   return absl::OkStatus();
 }

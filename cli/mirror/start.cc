@@ -14,6 +14,7 @@
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "control/volume_policy.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -163,6 +164,7 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
   const auto local =
       Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
   if (!local.ok()) return local.status();
+  RETURN_IF_ERROR(launcher::PrepareName(*launcher, volume));
   const auto source = OpenSource(session, *local, arguments);
   if (!source.ok()) return source.status();
   const auto server = control::ServerRegister(source->jobs.cluster(), volume).Read();

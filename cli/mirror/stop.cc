@@ -25,14 +25,13 @@ absl::Status LeavePeer(const Session& session, const control::Peer& peer,
 
 }  // namespace
 
-void LeavePeers(const Session& session, const std::string& volume) {
+void LeavePeers(const Session& session, const control::JobSpec& job) {
   const auto local = launcher::JobCluster::Open(session.dir, "", session.LauncherOptions());
-  // It fails for a copied directory, whose peers are the original's.
-  const auto spec = local.ok() ? local->Read(MirrorJob(volume)) : local.status();
-  if (!spec.ok()) return;
-  for (const control::Peer& peer : spec->mirror()->peers) {
+  // A copied directory's peers are the original's.
+  if (job.mirror() == nullptr || !local.ok() || !local->CheckOwn(job).ok()) return;
+  for (const control::Peer& peer : job.mirror()->peers) {
     WarnThat(absl::StrCat(peer.label, " still lists this cluster; stop the mirror there too"),
-             LeavePeer(session, peer, *local, volume));
+             LeavePeer(session, peer, *local, job.volume));
   }
 }
 
@@ -40,7 +39,8 @@ absl::Status RunMirrorStop(const Session& session, const MirrorArguments& argume
   const std::string& volume = arguments.volume;
   const auto local = launcher::JobCluster::Open(session.dir, "", session.LauncherOptions());
   if (!local.ok()) return local.status();
-  LeavePeers(session, volume);  // first, so that a repeated command still knows them
+  // First, so that a repeated command still knows them.
+  if (const auto job = local->Read(MirrorJob(volume)); job.ok()) LeavePeers(session, *job);
   absl::Status stopped = local->Stop(MirrorJob(volume));
   if (!stopped.ok()) return stopped;
   if (session.json) session.Print({{"volume", volume}, {"stopped", true}});

@@ -41,8 +41,9 @@ absl::Status CheckExistingGroup(const launcher::Launcher& launcher, const ShardS
   if (!clone.clone_at.empty() && clone.count == parent.count) return absl::OkStatus();
   if (!flags.if_missing && !flags.reset) return launcher::CheckIsNoGroup(launcher, clone.group);
   ASSIGN_OR_RETURN(const auto first, control::FindVolume(launcher.cluster(), clone.VolumeOf(1)));
-  if (clone.count == parent.count && first.policy.parent == parent.VolumeOf(1))
-    return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto origin, control::FindVolume(launcher.cluster(), parent.VolumeOf(1)));
+  if (clone.count == parent.count && first.policy.parent == origin.name)
+    return launcher::CheckIsCloneOf(launcher, first, origin, flags.reset);
   return control::Refused(
       {clone.group + " is not a clone of " + parent.group, "", "choose another name"});
 }

@@ -208,8 +208,7 @@ absl::Status RunClone(const Session& session, CloneOptions options) {
   if (has_target && !IsLsnList(options.at))
     RETURN_IF_ERROR(ParseTarget(options.at, typed_us).status());
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
-  ASSIGN_OR_RETURN(const auto lock,
-                   launcher::LockBranch(launcher, options.name, std::chrono::minutes(15)));
+  ASSIGN_OR_RETURN(const auto lock, launcher::LockBranch(launcher, options.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.volume));
   if (group)
     return RunGroupClone(session, request.clone, options.branch,

@@ -12,8 +12,10 @@
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -49,6 +51,7 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
   if (!launcher.ok()) return launcher.status();
   auto spec = ParseMountTarget(*launcher, options.volume, options.at);
   if (!spec.ok()) return spec.status();
+  if (!spec->at) RETURN_IF_ERROR(launcher::PrepareName(*launcher, spec->volume));
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   if (!spec->at) {

@@ -24,8 +24,10 @@
 #include "control/status/slack.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -93,6 +95,7 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
   if (auto free = launcher::CheckIsNoGroup(*launcher, options.name); !free.ok()) return free;
+  RETURN_IF_ERROR(launcher::PrepareName(*launcher, options.name));
   if (!options.quorum) *create = launcher::WithDefaultQuorum(launcher->record(), *create);
   const absl::Status created = (*cluster)->Create(options.name, *create);
   if (!created.ok()) {

@@ -3,17 +3,19 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <functional>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/guards/drop_guards.h"
 #include "cli/guards/guard_flags.h"
-#include "cli/jobs/runner_command.h"
 #include "cli/mirror/stop.h"
 #include "cli/servers/groups.h"
 #include "control/base/explain.h"
@@ -24,7 +26,8 @@
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/branch_lock.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
@@ -40,6 +43,12 @@ struct DropOptions {
   bool dry_run = false;
   servers::GuardOverrides overrides = {};
 };
+
+void SayJobStops(const Session& session, control::JobKind kind, const char* stops) {
+  session.Say(absl::StrCat("its ", NameOf(kind), " ", stops, "; ",
+                           kind == control::JobKind::kBackup ? "the archive stays"
+                                                             : "the other cluster's volume stays"));
+}
 
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
 absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
@@ -62,7 +71,11 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   if (!writer.empty()) {
     std::cout << writer << " writes to it, so it would be refused without --force\n";
   }
-  return cluster.jobs.all.empty() ? absl::OkStatus() : StopJobsOf(session, name, /*dry_run=*/true);
+  for (const control::JobStatus& job : cluster.jobs.all) {
+    if (job.id.volume == name && !absl::IsNotFound(job.spec.status()))
+      SayJobStops(session, job.id.kind, "would stop");
+  }
+  return absl::OkStatus();
 }
 
 // Nothing if it cannot be read; the drop then reports the cause.
@@ -73,86 +86,146 @@ std::optional<quorum::VolumeRole> RoleToDrop(const launcher::Launcher& launcher,
   return state.ok() ? std::optional(state->role) : std::nullopt;
 }
 
-absl::Status RunDrop(const Session& session, const DropOptions& options) {
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.name));
-  if (options.dry_run) WarnOfDropGuards(*launcher, options.name, options.overrides);
-  if (options.dry_run) return ShowDrop(session, *launcher, options.name);
-  const auto role = RoleToDrop(*launcher, options.name);
+absl::Status CleanUp(const Session& session, launcher::Launcher& launcher, const std::string& name,
+                     compute::VolumeId dropped) {
+  ASSIGN_OR_RETURN(
+      const launcher::RemovedLeftovers removed,
+      CleanUpAfterDrop(launcher, name, dropped, std::bind_front(LeavePeers, std::cref(session))));
+  for (const control::JobKind kind : removed.jobs) SayJobStops(session, kind, "stopped");
+  if (removed.table_backups.empty()) return absl::OkStatus();
+  session.Say(absl::StrCat(
+      "its DynamoDB backups stay, as the volumes ", absl::StrJoin(removed.table_backups, ", "),
+      ".  Clone one to use it, or: ", control::Command({"volume", "drop", "NAME"})));
+  return absl::OkStatus();
+}
+
+absl::Status CannotDrop(const std::string& name, const absl::Status& cause) {
+  return control::Failed(cause.code(),
+                         {absl::StrCat("cannot drop volume ", name), std::string(cause.message()),
+                          control::Command({"status"})});
+}
+
+// Nothing if there is no such volume, or if it is not one of the group's.
+absl::StatusOr<std::optional<compute::VolumeEntry>> FindToDrop(
+    const launcher::Launcher& launcher, const std::string& name,
+    const std::optional<control::ShardSpec>& group) {
+  ASSIGN_OR_RETURN(const auto cluster, launcher::ConnectToNodes(launcher.dir()));
+  const auto volume = cluster->Find(name);
+  if (absl::IsNotFound(volume.status())) return std::nullopt;
+  if (!volume.ok()) return CannotDrop(name, volume.status());
+  if (!group) return *volume;
+  ASSIGN_OR_RETURN(const bool is_shard, launcher::IsShardOf(launcher, *group, *volume));
+  return is_shard ? std::optional(*volume) : std::nullopt;
+}
+
+absl::Status RefuseWithoutForce(const DropOptions& options, const std::string& what,
+                                const std::string& why) {
+  return control::Refused(
+      {what, why, "to override: " + control::Command({"volume", "drop", options.name, "--force"})});
+}
+
+struct PlannedDrop {
+  compute::VolumeEntry volume;
+  bool force = false;
+  DropGuards guards;
+};
+
+absl::StatusOr<PlannedDrop> PlanDrop(launcher::Launcher& launcher,
+                                     const compute::VolumeEntry& volume,
+                                     const DropOptions& options) {
+  RETURN_IF_ERROR(ForgetEarlierServer(launcher, volume.name).status());
+  const auto role = RoleToDrop(launcher, volume.name);
   if (role == quorum::VolumeRole::kDemoted && !options.force) {
-    return control::Refused(
-        {absl::StrCat("volume ", options.name, " is a demoted primary"),
-         "it may have commits that no other cluster has",
-         absl::StrCat("to override: ",
-                      control::Command({"volume", "drop", options.name, "--force"}))});
+    return RefuseWithoutForce(options, "volume " + volume.name + " is a demoted primary",
+                              "it may have commits that no other cluster has");
   }
   // Only a replayer writes a mirror, and it ends with the drop.
   const bool force = options.force || role == quorum::VolumeRole::kMirror;
-  const std::string writer = launcher::KnownWriterOf(*launcher, options.name);
-  if (!writer.empty() && !force) {
-    return control::Refused(
-        {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
-         absl::StrCat("to override: ",
-                      control::Command({"volume", "drop", options.name, "--force"}))});
-  }
-  ASSIGN_OR_RETURN(const auto fence, AskDropGuards(*launcher, options.name, options.overrides,
-                                                   force ? DropStage::kFence : DropStage::kCheck));
-  if (std::ranges::count(launcher->record().clones, options.name) > 0) {
-    if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
-  }
-  auto cluster = launcher::ConnectToNodes(launcher->dir());
-  if (!cluster.ok()) return cluster.status();
-  const absl::Status dropped = (*cluster)->Drop(options.name, force);
-  absl::Status announced = hexad::process::AnnounceBacktrack(launcher->dir().backtrack_file());
+  const std::string writer = launcher::KnownWriterOf(launcher, volume.name);
+  if (!writer.empty() && !force)
+    return RefuseWithoutForce(options, "volume " + volume.name + " is open",
+                              writer + " writes to it");
+  ASSIGN_OR_RETURN(DropGuards guards, DropGuards::Check(launcher, volume, options.overrides));
+  return PlannedDrop{volume, force, std::move(guards)};
+}
+
+absl::Status ExecuteDrop(const Session& session, launcher::Launcher& launcher,
+                         const PlannedDrop& drop, const DropOptions& options) {
+  const std::string& name = drop.volume.name;
+  if (std::ranges::count(launcher.record().clones, name) > 0)
+    RETURN_IF_ERROR(launcher::ForgetClone(launcher, name));
+  const absl::Status dropped = control::DropFoundVolume(launcher.cluster(), drop.volume,
+                                                        drop.force || drop.guards.is_writer());
+  absl::Status announced = hexad::process::AnnounceBacktrack(launcher.dir().backtrack_file());
   // A compute can no longer renew its lease, but serves cached rows until that expires.
   if (dropped.ok() && options.force) {
     std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
   }
-  if (absl::IsFailedPrecondition(dropped)) {
-    return control::Refused(
-        {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
-         absl::StrCat("to override: ",
-                      control::Command({"volume", "drop", options.name, "--force"}))});
+  if (absl::IsFailedPrecondition(dropped))
+    return RefuseWithoutForce(options, "volume " + name + " is in use",
+                              std::string(dropped.message()));
+  if (!dropped.ok()) return CannotDrop(name, dropped);
+  if (session.json) session.Print({{"dropped", name}});
+  session.Say(absl::StrCat("volume ", name, " dropped"));
+  announced.Update(CleanUp(session, launcher, name, drop.volume.id()));
+  return announced;
+}
+
+// Finishes an interrupted drop, or gives up an unfinished clone.
+absl::Status CleanUpFreeName(const Session& session, launcher::Launcher& launcher,
+                             const std::string& name,
+                             const std::optional<control::ShardSpec>& group) {
+  const auto left = launcher::FindServerSpec(launcher, name);
+  // A shard's name may have gone to another clone, which is unfinished.
+  if (group && left.ok() && left->shard.group_id != group->group_id) return absl::OkStatus();
+  return CleanUp(session, launcher, name, compute::VolumeId());
+}
+
+// By name: the volume, or those of the group's shards that exist. None is protected.
+absl::StatusOr<std::map<std::string, compute::VolumeEntry>> FindAllToDrop(
+    const launcher::Launcher& launcher, const std::string& name,
+    const std::optional<control::ShardSpec>& group) {
+  std::map<std::string, compute::VolumeEntry> volumes;
+  for (int index = 1; index <= (group ? group->count : 1); ++index) {
+    ASSIGN_OR_RETURN(const auto volume,
+                     FindToDrop(launcher, group ? group->VolumeOf(index) : name, group));
+    if (!volume) continue;
+    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), volume->name));
+    volumes[volume->name] = *volume;
   }
-  if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
-    RETURN_IF_ERROR(launcher::CommandsOf(*launcher).forget(*launcher, options.name));
-  }
-  if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
-  if (dropped.ok() && !announced.ok()) return announced;
-  if (!dropped.ok()) {
-    return control::Failed(dropped.code(),
-                           {absl::StrCat("cannot drop volume ", options.name),
-                            std::string(dropped.message()), control::Command({"status"})});
-  }
-  if (session.json) session.Print({{"dropped", options.name}});
-  session.Say(absl::StrCat("volume ", options.name, " dropped"));
-  LeavePeers(session, options.name);
-  return StopJobsOf(session, options.name, /*dry_run=*/false);
+  return volumes;
 }
 
 absl::Status RunDropByName(const Session& session, const DropOptions& options) {
   RETURN_IF_ERROR(launcher::CheckVolumeName(options.name));
-  ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
-  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.name));
-  if (!group) return RunDrop(session, options);
-  for (int index = 1; index <= group->count; ++index) {
-    const std::string shard = group->VolumeOf(index);
-    RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), shard));
-    if (!options.dry_run)
-      RETURN_IF_ERROR(
-          AskDropGuards(launcher, shard, options.overrides, DropStage::kCheck).status());
-    if (options.force || options.dry_run || launcher::KnownWriterOf(launcher, shard).empty())
-      continue;
-    return control::Refused(
-        {"shard " + shard + " is open", "",
-         "to override: " + control::Command({"volume", "drop", options.name, "--force"})});
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  process::UniqueFd lock;
+  if (!options.dry_run) {
+    ASSIGN_OR_RETURN(lock, launcher::LockBranch(launcher, options.name));
+    RETURN_IF_ERROR(launcher.dir().Reload());
   }
-  return ForEachShard(session, *group, [&](const std::string& shard) {
-    const absl::Status dropped =
-        RunDrop(session, {shard, "", options.force, options.dry_run, options.overrides});
-    return absl::IsNotFound(dropped) ? absl::OkStatus() : dropped;  // by an interrupted attempt
-  });
+  RETURN_IF_ERROR(launcher::CheckIsNoShard(launcher, options.name));
+  ASSIGN_OR_RETURN(const auto group, launcher::FindGroup(launcher, options.name));
+  ASSIGN_OR_RETURN(const auto volumes, FindAllToDrop(launcher, options.name, group));
+  // No shard is disturbed until all guards are clear, and none is dropped until all backups are final.
+  std::map<std::string, PlannedDrop> drops;
+  for (const auto& [name, volume] : volumes) {
+    if (options.dry_run) {
+      DropGuards::Warn(launcher, volume, options.overrides);
+      continue;
+    }
+    ASSIGN_OR_RETURN(PlannedDrop drop, PlanDrop(launcher, volume, options));
+    drops.emplace(name, std::move(drop));
+  }
+  for (auto& [name, drop] : drops)
+    RETURN_IF_ERROR(drop.guards.KeepWritersOff(launcher, drop.force));
+  const auto run = [&](const std::string& name) -> absl::Status {
+    if (drops.contains(name)) return ExecuteDrop(session, launcher, drops.at(name), options);
+    if (volumes.contains(name)) return ShowDrop(session, launcher, name);
+    if (!options.dry_run) RETURN_IF_ERROR(CleanUpFreeName(session, launcher, name, group));
+    return group ? absl::OkStatus() : launcher::UnknownVolume(name);
+  };
+  return group ? ForEachShard(session, *group, run) : run(options.name);
 }
 
 absl::Status RunDropTimeline(const Session& session, const DropOptions& options) {

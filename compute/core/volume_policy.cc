@@ -18,6 +18,16 @@ void VolumePolicy::NoteUse(int64_t now_ms) {
   ++uses;
 }
 
+bool VolumePolicy::Owns(VolumeId owner) const {
+  return id == VolumeId() || owner == VolumeId() || owner == id;
+}
+
+bool VolumePolicy::IsCloneOf(const std::string& name, const VolumePolicy& volume) const {
+  if (parent != name) return false;
+  if (parent_id != VolumeId() || volume.id == VolumeId()) return volume.Owns(parent_id);
+  return created_ms >= volume.created_ms;  // a release without ids made this clone
+}
+
 absl::Status CheckUnprotected(const VolumePolicy& policy, const std::string& volume) {
   if (!policy.is_protected) return absl::OkStatus();
   return absl::PermissionDeniedError(absl::StrCat(

@@ -116,6 +116,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   entry.retention = options.retention;
   entry.replication = options.replication;
   entry.policy.created_ms = WallClockNow().value() / 1'000;
+  entry.policy.id = entry.id();
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();
@@ -193,7 +194,11 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   entry.timeline = manifest.timeline;
   entry.retention = manifest.retention;
   entry.replication = manifest.replication;
-  entry.policy = {.parent = spec.parent, .created_ms = WallClockNow().value() / 1'000};
+  entry.policy = {.parent = spec.parent,
+                  .created_ms = WallClockNow().value() / 1'000,
+                  .id = spec.id,
+                  .parent_id = parent->id()};
+  entry.policy.id = entry.id();
   absl::Status refused;
   const absl::Status named = ChangeName(spec.name, [&](const std::string& now) {
     auto value = RegisterClone(now, *before, entry);

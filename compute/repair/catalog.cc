@@ -62,7 +62,9 @@ VolumePolicy PolicyOf(const v1::NameValue& wire) {
                       .is_protected = stored.is_protected(),
                       .expire_ms = stored.expire_ms(),
                       .used_ms = stored.used_ms(),
-                      .uses = stored.uses()};
+                      .uses = stored.uses(),
+                      .id = VolumeId(stored.id()),
+                      .parent_id = VolumeId(stored.parent_id())};
   if (!policy.IsValid()) policy.created_ms = policy.expire_ms = policy.used_ms = 0;
   return policy;
 }
@@ -76,6 +78,8 @@ void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire) {
   stored.set_expire_ms(policy.expire_ms);
   stored.set_used_ms(policy.used_ms);
   stored.set_uses(policy.uses);
+  stored.set_id(policy.id.value());
+  stored.set_parent_id(policy.parent_id.value());
 }
 
 absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,

@@ -69,6 +69,7 @@ grpc::Status ComputeService::CloneVolume(grpc::ServerContext*, const v1::CloneVo
   CloneSpec spec;
   spec.parent = ask->volume();
   spec.name = ask->name();
+  spec.id = VolumeId(ask->id());
   if (ask->has_target()) {
     const auto target = TargetOf(ask->target());
     if (!target.ok()) return proto::ToGrpc(target.status());

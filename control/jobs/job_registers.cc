@@ -101,8 +101,12 @@ absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
   return spec;
 }
 
-absl::Status JobRegisters::Remove(const JobId& id) const {
-  const auto clear = [](const std::string&) { return std::string(); };
+absl::Status JobRegisters::Remove(const JobId& id, std::optional<TimelineId> timeline) const {
+  const auto clear = [&](const std::string& current) -> absl::StatusOr<std::string> {
+    const auto spec = DecodeJobSpec(id, current);
+    if (timeline && spec.ok() && spec->timeline != *timeline) return NoSuchJob(id);
+    return "";
+  };
   return compute::RegisterClient(nodes_)
       .Change(JobSpecKey(id), kJobRegisterTimeout, clear)
       .status();

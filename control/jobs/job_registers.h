@@ -35,8 +35,9 @@ class JobRegisters {
   // Returns it with a new revision. INVALID_ARGUMENT if it could not be read back.
   // REQUIRES: the cluster is at level 2.
   absl::StatusOr<JobSpec> Write(JobSpec spec) const;
-  // Its runner stops the job, and then removes the report.
-  absl::Status Remove(const JobId& id) const;
+  // Its runner stops the job, and then removes the report. NOT_FOUND if `timeline` is given, and
+  // the job is another volume's.
+  absl::Status Remove(const JobId& id, std::optional<TimelineId> timeline = std::nullopt) const;
 
   absl::Status NoteRestored(const std::string& volume, const RestoredVolume& restored) const;
   // Without a series if that timeline was not restored.

@@ -14,6 +14,13 @@ constexpr Duration kInitScriptsTimeout = Duration::Seconds(3);
 void InitScriptsFields(JsonValue json, InitScripts& scripts) {
   json.Field("inherited", scripts.inherited);
   json.Field("own", scripts.own);
+  json.OmittedIf(scripts.volume_id == compute::VolumeId(), "volume_id", scripts.volume_id);
+}
+
+std::string InitScriptsKey(const std::string& volume) { return "init/" + volume; }
+
+compute::VolumeId OwnerOfInitScripts(const std::string& value) {
+  return ReadJson(value, InitScripts(), InitScriptsFields).value_or(InitScripts()).volume_id;
 }
 
 }  // namespace
@@ -25,7 +32,9 @@ std::vector<std::string> InitScripts::All() const {
 }
 
 absl::Status CheckInitScripts(const InitScripts& scripts) {
-  const std::string value = WriteJson(scripts, InitScriptsFields);
+  const std::string value =
+      WriteJson(InitScripts{scripts.inherited, scripts.own, compute::VolumeId(UINT64_MAX)},
+                InitScriptsFields);
   if (scripts.own.size() > kMaxInitSqlBytes || value.size() > quorum::kMaxRegisterValueBytes) {
     return WrongUsage({"the file of --init-sql is too large",
                        absl::StrCat("the limit is ", kMaxInitSqlBytes,
@@ -44,8 +53,8 @@ absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const st
                                             const ServerSpec& spec) {
   if (!spec.has_init_sql) return InitScripts();
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
-  ASSIGN_OR_RETURN(const std::string value,
-                   compute::RegisterClient(nodes).Peek("init/" + volume, kInitScriptsTimeout));
+  ASSIGN_OR_RETURN(const std::string value, compute::RegisterClient(nodes).Peek(
+                                                InitScriptsKey(volume), kInitScriptsTimeout));
   auto scripts = ReadJson(value, InitScripts(), InitScriptsFields);
   if (scripts.ok()) return scripts;
   return Failed(absl::StatusCode::kDataLoss,
@@ -57,11 +66,33 @@ absl::Status WriteInitScripts(const Connections& cluster, const std::string& vol
                               const InitScripts& scripts) {
   RETURN_IF_ERROR(CheckInitScripts(scripts));
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
-  const auto replace = [&scripts](const std::string& /*old*/) {
-    return scripts.All().empty() ? "" : WriteJson(scripts, InitScriptsFields);
+  const auto replace = [&](const std::string& old) -> absl::StatusOr<std::string> {
+    const compute::VolumeId owner = OwnerOfInitScripts(old);
+    if (owner == compute::VolumeId() || owner == scripts.volume_id)
+      return WriteJson(scripts, InitScriptsFields);
+    return absl::AbortedError("another command has changed volume " + volume);
   };
   return compute::RegisterClient(nodes)
-      .Change("init/" + volume, kInitScriptsTimeout, replace)
+      .Change(InitScriptsKey(volume), kInitScriptsTimeout, replace)
+      .status();
+}
+
+absl::StatusOr<std::optional<compute::VolumeId>> ReadInitScriptsOwner(const Connections& cluster,
+                                                                      const std::string& volume) {
+  ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
+  ASSIGN_OR_RETURN(const std::string value, compute::RegisterClient(nodes).Peek(
+                                                InitScriptsKey(volume), kInitScriptsTimeout));
+  return value.empty() ? std::nullopt : std::optional(OwnerOfInitScripts(value));
+}
+
+absl::Status RemoveInitScripts(const Connections& cluster, const std::string& volume,
+                               compute::VolumeId owner) {
+  ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
+  const auto clear = [owner](const std::string& old) {
+    return OwnerOfInitScripts(old) == owner ? std::string() : old;
+  };
+  return compute::RegisterClient(nodes)
+      .Change(InitScriptsKey(volume), kInitScriptsTimeout, clear)
       .status();
 }
 

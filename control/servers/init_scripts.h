@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ inline constexpr size_t kMaxInitSqlBytes = 50'000;
 struct InitScripts {
   std::vector<std::string> inherited = {};  // of its ancestors, the oldest first
   std::string own = {};
+  compute::VolumeId volume_id = {};  // as in ServerSpec
 
   std::vector<std::string> All() const;
 };
@@ -26,8 +28,15 @@ absl::Status CheckInitScripts(const InitScripts& scripts);
 // Empty unless the spec has any. Then a missing register is an error.
 absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const std::string& volume,
                                             const ServerSpec& spec);
-// Without scripts, it empties the register.
+// ABORTED if the register has those of another volume of that name.
 absl::Status WriteInitScripts(const Connections& cluster, const std::string& volume,
                               const InitScripts& scripts);
+
+// Whose scripts the register has. Nothing if it is empty, and 0 if it does not say.
+absl::StatusOr<std::optional<compute::VolumeId>> ReadInitScriptsOwner(const Connections& cluster,
+                                                                      const std::string& volume);
+// Leaves those of any other owner.
+absl::Status RemoveInitScripts(const Connections& cluster, const std::string& volume,
+                               compute::VolumeId owner);
 
 }  // namespace hexad::control

@@ -167,12 +167,15 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
   return static_cast<int>(count);
 }
 
-absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Millis timeout) {
+namespace {
+
+// Generation 0 is the empty register.
+absl::Status AwaitIdleCandidates(const Cluster& cluster, const std::string& volume,
+                                 uint64_t generation, Millis timeout) {
   ServerWaitProgress progress(cluster, "the server of volume " + volume);
-  const auto spec = ServerRegister(cluster, volume).Read();
-  if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
+  ServerRegister source(cluster, volume);
   // A standby that has not seen the change yet would take over.
-  const auto has_stopped = [generation = spec.ok() ? spec->generation : 0](const Candidate& one) {
+  const auto has_stopped = [generation](const Candidate& one) {
     return one.generation == generation && one.phase == CandidatePhase::kIdle;
   };
   return WaitUntil({"the server of volume " + volume + " to stop", timeout, Command({"status"}),
@@ -181,9 +184,22 @@ absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Mi
                      const auto candidates = ListCandidates(cluster, volume);
                      if (!candidates.ok()) return candidates.status();
                      if (std::ranges::all_of(*candidates, has_stopped)) return true;
+                     if (generation == 0 && source.Read().ok()) return true;  // a new volume's
                      progress.Pause(*candidates);
                      return false;
                    });
+}
+
+}  // namespace
+
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Millis timeout) {
+  const auto spec = ServerRegister(cluster, volume).Read();
+  if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
+  return AwaitIdleCandidates(cluster, volume, spec.ok() ? spec->generation : 0, timeout);
+}
+
+absl::Status AwaitServerRemoved(const Cluster& cluster, const std::string& volume) {
+  return AwaitIdleCandidates(cluster, volume, 0, kServerStopTimeout);
 }
 
 }  // namespace hexad::control

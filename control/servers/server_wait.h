@@ -57,8 +57,11 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
 // Until every host's reader address leads to all replicas that have a host. Returns their number.
 absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,
                                       const ServerSpec& spec);
+inline constexpr Millis kServerStopTimeout{60'000};
 // Until every candidate that is heard has released the volume. One that is cut off loses its lease.
 absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume,
-                           Millis timeout = Millis(60'000));
+                           Millis timeout = kServerStopTimeout);
+// Likewise after its register was emptied, or until a new volume of that name has a server.
+absl::Status AwaitServerRemoved(const Cluster& cluster, const std::string& volume);
 
 }  // namespace hexad::control

@@ -304,6 +304,7 @@ int main(int argc, char** argv) {
   CLI::App app("hexad-mount: mounts a Hexad volume as a file system");
   app.add_option("--topology", flags.open.topology, "Cluster file (TOML)")->required();
   app.add_option("--volume", flags.open.volume, "Volume name")->required();
+  app.add_option("--volume-id", flags.open.volume_id, "Refuse any other volume of that name");
   app.add_option("--dir", flags.folder, "Mount point: an empty directory")->required();
   const CLI::Option* at = app.add_option("--at", flags.at, "Mount read-only as of this LSN");
   app.add_flag("--private", flags.is_private, "Make the mount visible only to COMMAND");

@@ -115,8 +115,12 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
     if (!cluster.ok()) return cluster.status();
     opened.cluster = *std::move(cluster);
   }
-  if (const absl::Status found = opened.cluster->Find(spec.volume).status(); !found.ok()) {
-    return absl::IsNotFound(found) ? NoSuchVolume(spec.volume) : found;
+  const auto found = opened.cluster->Find(spec.volume);
+  if (!found.ok())
+    return absl::IsNotFound(found.status()) ? NoSuchVolume(spec.volume) : found.status();
+  if (!found->policy.Owns(VolumeId(spec.volume_id))) {
+    return absl::NotFoundError(
+        absl::StrCat("volume ", spec.volume, " was dropped, and another one has its name"));
   }
   if (!spec.at.has_value()) {
     auto volume = OpenForWriting(*opened.cluster, spec, ReadEpoch(opened.epoch_file));

@@ -23,6 +23,7 @@ struct OpenSpec {
   std::string reader_name = {};  // OpenOptions::reader_name
   std::string tls_dir = {};
   process::CacheSettings cache = {};
+  uint64_t volume_id = 0;  // refuses a later volume of that name; 0: takes any
 };
 
 struct OpenedVolume {

@@ -279,10 +279,10 @@ absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait
   return result;
 }
 
-absl::Status JobCluster::Stop(const JobId& id) const {
+absl::Status JobCluster::Stop(const JobId& id, std::optional<TimelineId> timeline) const {
   absl::Status known = registers_.Read(id).status();
   if (!known.ok() && !absl::IsDataLoss(known)) return known;
-  absl::Status status = registers_.Remove(id);
+  absl::Status status = registers_.Remove(id, timeline);
   if (!status.ok()) return status;
   const control::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
                            control::Command({"doctor"}), options_.interrupted};
@@ -307,9 +307,12 @@ absl::Status JobCluster::Stop(const JobId& id) const {
 
 absl::Status JobCluster::ForgetCredentials(const JobId& id) const {
   if (!dir_ || id.kind != control::JobKind::kBackup) return absl::OkStatus();
+  return ForgetBackupCredentials(*dir_, id.volume);
+}
+
+absl::Status ForgetBackupCredentials(const ClusterDir& dir, const std::string& volume) {
   absl::Status status;
-  for (const auto& path :
-       {SavedCredentialsPath(*dir_, id.volume), SavedKeyPath(*dir_, id.volume)}) {
+  for (const auto& path : {SavedCredentialsPath(dir, volume), SavedKeyPath(dir, volume)}) {
     std::error_code error;
     fs::remove(path, error);
     status.Update(absl::ErrnoToStatus(error.value(), "cannot delete " + path));

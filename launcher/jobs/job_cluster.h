@@ -57,8 +57,9 @@ class JobCluster {
   absl::StatusOr<control::JobReport> Await(const control::JobId& id, const control::Wait& wait,
                                            const ReportTest& done) const;
   // Removes the job, also a copied or damaged one, and waits until it has stopped. A backup first
-  // stores its last commits. NOT_FOUND if there is none.
-  absl::Status Stop(const control::JobId& id) const;
+  // stores its last commits. NOT_FOUND if there is none, or none for `timeline`.
+  absl::Status Stop(const control::JobId& id,
+                    std::optional<TimelineId> timeline = std::nullopt) const;
   // Deletes the secrets that Register saved, if any. REQUIRES: the job is stopped.
   absl::Status ForgetCredentials(const control::JobId& id) const;
 
@@ -77,6 +78,8 @@ class JobCluster {
 
 // The job came with a copy of the cluster directory. This needs no node.
 absl::StatusOr<bool> IsJobOfAnotherDirectory(const ClusterDir& dir, const control::JobSpec& spec);
+// JobCluster::ForgetCredentials, at any level of the cluster.
+absl::Status ForgetBackupCredentials(const ClusterDir& dir, const std::string& volume);
 
 // For `hexad up`: starts the runner if the cluster has jobs or expiring branches, or may have some.
 absl::Status StartRunnerIfNeeded(Launcher& local);

@@ -9,6 +9,7 @@
 #include "compute/io/clocks.h"
 #include "control/jobs/job_codec.h"
 #include "control/servers/init_scripts.h"
+#include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "process/status_macros.h"
 #include "replication/backup/archiver.h"
@@ -186,6 +187,12 @@ class BackupJob final : public RunningJob {
   // A restore in another cluster needs the server's secret options too. The archive is encrypted.
   absl::Status ReadSettings(control::ServerRegister& server) {
     auto spec = server.Read();
+    if (spec.ok() && spec->volume_id.value() != settings_owner_) {
+      const absl::Status owns =
+          control::CheckOwnsSettings(cluster_.cluster(), spec_.volume, spec->volume_id);
+      if (owns.ok()) settings_owner_ = spec->volume_id.value();
+      if (!owns.ok()) spec = owns;
+    }
     if (absl::IsDataLoss(spec.status())) return absl::OkStatus();  // no reason to stop the backup
     if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
     const Engine* engine = spec.ok() ? FindEngine(spec->engine) : nullptr;
@@ -397,6 +404,7 @@ class BackupJob final : public RunningJob {
   std::atomic<bool> wants_restart_ = false;
   absl::Mutex settings_mutex_;
   std::string settings_ ABSL_GUARDED_BY(settings_mutex_);
+  std::atomic<uint64_t> settings_owner_ = 0;  // a volume id that was found to be this volume's
 };
 
 }  // namespace

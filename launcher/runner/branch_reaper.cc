@@ -20,7 +20,7 @@
 #include "launcher/runner/running_job.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/servers/guard_checks.h"
-#include "launcher/servers/servers.h"
+#include "launcher/servers/leftovers.h"
 #include "process/status_macros.h"
 #include "process/stop_signal.h"
 #include "servers/core/branch_expiry.h"
@@ -58,9 +58,7 @@ class BranchReaper {
   absl::Status Pass() {
     ASSIGN_OR_RETURN(std::vector<VolumeEntry> branches, engine_->List());
     if (!local_) RETURN_IF_ERROR(ForgetOrphanedClones(branches));
-    if (local_)
-      std::erase_if(unforgotten_,
-                    std::bind_front(&BranchReaper::RetryForget, this, std::ref(*local_)));
+    if (local_) std::erase_if(unforgotten_, std::bind_front(RetryForget, std::ref(*local_)));
     std::erase_if(branches, [](const VolumeEntry& one) { return one.policy.expire_ms == 0; });
     std::erase_if(expiries_, [&](const auto& one) {
       return std::ranges::count(branches, one.first, &VolumeEntry::timeline) == 0;
@@ -91,7 +89,11 @@ class BranchReaper {
   absl::StatusOr<FactsByName> GatherFacts(const std::vector<VolumeEntry>& branches) {
     FactsByName facts;
     ASSIGN_OR_RETURN(const auto volumes, engine_->List());
-    for (const VolumeEntry& volume : volumes) facts[volume.policy.parent].has_child = true;
+    for (const VolumeEntry& branch : branches) {
+      facts[branch.name].has_child = std::ranges::any_of(volumes, [&](const VolumeEntry& volume) {
+        return volume.policy.IsCloneOf(branch.name, branch.policy);
+      });
+    }
     ASSIGN_OR_RETURN(const auto jobs, jobs_.registers().List());
     for (const control::JobStatus& job : jobs) facts[job.id.volume].has_job = true;
     // A candidate runs while its host has a client, even an idle one of the pool.
@@ -122,25 +124,26 @@ class BranchReaper {
         DropName(registers, branch.name, branch.timeline, nodes_->Random(), branch.policy));
     RunnerLog("volume " + branch.name + " has expired, and is dropped");
     if (local_) {
-      absl::Status forgotten = ForgetServer(*local_, branch.name);
+      absl::Status forgotten = ForgetEarlierServer(*local_, branch.name, AwaitsNothing).status();
       if (!forgotten.ok()) unforgotten_.insert(branch.name);
       return forgotten;
     }
-    return spec.ok() ? Forget(branch.name, *spec) : absl::OkStatus();
+    return spec.ok() && branch.policy.Owns(spec->volume_id) ? Forget(branch.name, *spec)
+                                                            : absl::OkStatus();
   }
 
   // Returns whether that is done. `hexad up` would also do it.
-  bool RetryForget(Launcher& local, const std::string& name) const {
+  static bool RetryForget(Launcher& local, const std::string& name) {
     const auto lock = LockBranch(local, name, control::Millis(100));
-    const absl::Status found = lock.ok() ? engine_->Find(name).status() : lock.status();
-    return found.ok() || (absl::IsNotFound(found) && ForgetServer(local, name).ok());
+    return lock.ok() && ForgetEarlierServer(local, name, AwaitsNothing).ok();
   }
 
   // Unless a new branch of that name has changed the spec.
   absl::Status Forget(const std::string& volume, const control::ServerSpec& spec) const {
     RETURN_IF_ERROR(control::RetirePorts(cluster(), volume, spec));
     RETURN_IF_ERROR(control::ServerRegister(cluster(), volume).Remove(spec));
-    return spec.has_init_sql ? control::WriteInitScripts(cluster(), volume, {}) : absl::OkStatus();
+    return spec.has_init_sql ? control::RemoveInitScripts(cluster(), volume, spec.volume_id)
+                             : absl::OkStatus();
   }
 
   // Of a runner that died during a drop. A branch that is being reset is stopped.

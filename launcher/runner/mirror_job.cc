@@ -230,7 +230,7 @@ class MirrorJob final : public RunningJob {
     if (!CopyNewProtection(sites, *source).ok()) sites.Forget(*source);
   }
 
-  // Only when it appears, so that the mirror's owner can lift it.
+  // Only when it appears or the runner restarts, so that the mirror's owner can lift it for a drop.
   absl::Status CopyNewProtection(MirrorSites& sites, const control::Peer& source) {
     ASSIGN_OR_RETURN(follow::Site* const site, sites.Of(source));
     ASSIGN_OR_RETURN(const compute::VolumeEntry primary, site->cluster().Find(spec_.volume));

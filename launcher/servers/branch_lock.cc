@@ -10,16 +10,17 @@
 #include "quorum/base/checksum.h"
 
 namespace hexad::launcher {
+namespace {
 
-// Each name is one byte of an empty file, so nothing is left behind.
-absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const std::string& name,
-                                             control::Millis timeout) {
+// Each lock is one byte of an empty file, so nothing is left behind.
+absl::StatusOr<process::UniqueFd> LockByte(const LocalCluster& local, const std::string& name,
+                                           const std::string& suffix, control::Millis timeout) {
   const std::string path = local.dir().folder() + "/pids/branches.lock";
   process::UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!file.is_open()) return absl::ErrnoToStatus(errno, "cannot open " + path);
   struct flock range = {};
   range.l_type = F_WRLCK;
-  range.l_start = static_cast<off_t>(Checksum(name) >> 2);
+  range.l_start = static_cast<off_t>(Checksum(name + suffix) >> 2);
   range.l_len = 1;
   const std::string what = "another command that changes volume " + name;
   bool has_waited = false;
@@ -34,6 +35,18 @@ absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const st
                            return false;
                          }));
   return file;
+}
+
+}  // namespace
+
+absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const std::string& name,
+                                             control::Millis timeout) {
+  return LockByte(local, name, "", timeout);
+}
+
+absl::StatusOr<process::UniqueFd> LockLeftovers(const LocalCluster& local, const std::string& name,
+                                                control::Millis timeout) {
+  return LockByte(local, name, "/leftovers", timeout);
 }
 
 }  // namespace hexad::launcher

@@ -11,10 +11,12 @@
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
+#include "launcher/hosts/plan_hosts.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/guard_checks.h"
 #include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
@@ -23,6 +25,8 @@
 
 namespace hexad::launcher {
 namespace {
+
+using compute::VolumeId;
 
 template <class T>
 absl::StatusOr<std::optional<T>> IfFound(absl::StatusOr<T> found) {
@@ -37,6 +41,15 @@ std::string ParentNameOf(const Launcher& launcher, const compute::VolumeEntry& v
   const control::ClusterPicture cluster = Look(launcher);
   const auto found = std::ranges::find(cluster.volumes, volume.name, &control::VolumePicture::name);
   return found == cluster.volumes.end() ? "" : found->parent;
+}
+
+// Whether the request continues the reset or the group's clone that has left this spec without a volume.
+bool Continues(const BranchRequest& request, const compute::VolumeEntry& parent,
+               const control::ServerSpec& spec) {
+  if (!request.reset && !request.if_missing) return false;
+  if (request.own.shard.exists()) return request.own.shard.group_id == spec.shard.group_id;
+  if (spec.volume_id == VolumeId()) return request.reset;  // an older release did not record it
+  return spec.cloning_from != VolumeId() && parent.policy.Owns(spec.cloning_from);
 }
 
 absl::Status CheckMayReset(const Launcher& launcher, const compute::VolumeEntry& volume,
@@ -76,10 +89,33 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
   return control::CheckInitScripts({scripts.All(), sql});
 }
 
+// Those of an older release are recognized by their age, which a reset of their parent would invalidate.
+absl::Status RecordParentInClones(const Launcher& launcher, const compute::VolumeEntry& parent,
+                                  VolumeId id) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  for (const compute::VolumeEntry& volume : volumes) {
+    if (volume.policy.parent_id == id || !volume.policy.IsCloneOf(parent.name, parent.policy))
+      continue;
+    const absl::Status changed = control::ChangeVolumePolicy(
+        launcher.cluster(), volume, [id](compute::VolumePolicy& policy) { policy.parent_id = id; });
+    if (!absl::IsNotFound(changed)) RETURN_IF_ERROR(changed);
+  }
+  return absl::OkStatus();
+}
+
 // Its server's spec stays, with its ports.
-absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan) {
-  if (plan.server) RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
+absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan,
+                          VolumeId id) {
+  if (plan.server) {
+    RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
+    SavedServer server{name, *plan.server};
+    server.spec.volume_id = id;
+    server.spec.cloning_from = plan.parent.id();
+    RETURN_IF_ERROR(CommandsOf(launcher).save_stopped(launcher, server).status());
+  }
   if (!plan.existing) return absl::OkStatus();
+  RETURN_IF_ERROR(RecordParentInClones(launcher, *plan.existing, id));
   const bool is_in_compute =
       std::ranges::count(launcher.record().clones, name) > 0 || HoldsTables(launcher, name);
   if (is_in_compute) RETURN_IF_ERROR(ForgetClone(launcher, name));
@@ -103,18 +139,73 @@ absl::Status SettleBranchServer(Launcher& launcher, const BranchRequest& request
   OwnSettings own = request.own;
   ASSIGN_OR_RETURN(auto server, IfFound(FindServerSpec(launcher, name)));
   if (!server) return InheritServer(launcher, request.clone.volume(), name, own);
+  if (server->volume_id != VolumeId() && server->volume_id != own.volume_id)
+    return absl::AbortedError("another command has changed volume " + name);
   ASSIGN_OR_RETURN(control::InitScripts scripts,
                    control::ReadInitScripts(launcher.cluster(), name, *server));
   if (own.init_sql.empty()) own.init_sql = scripts.own;
   if (has_new_data) return InheritServer(launcher, request.clone.volume(), name, own);
   if (std::exchange(scripts.own, own.init_sql) == own.init_sql) return absl::OkStatus();
   RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, server->engine, name));
-  RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), name, scripts));
-  server->has_init_sql = true;
-  return CommandsOf(launcher).save_stopped(launcher, {name, *server}).status();
+  SavedServer changed{name, *server};
+  changed.spec.volume_id = own.volume_id;
+  return SaveServerWithScripts(launcher, changed, scripts).status();
+}
+
+// A clone on another machine, which has lost the name to this one, may have replaced its settings.
+absl::Status SettleExistingBranch(Launcher& launcher, const BranchRequest& request,
+                                  bool has_new_data) {
+  constexpr int kAttempts = 5;
+  absl::Status settled = SettleBranchServer(launcher, request, has_new_data);
+  for (int attempt = 1; attempt < kAttempts && absl::IsAborted(settled); ++attempt) {
+    ASSIGN_OR_RETURN(const VolumeId id, ForgetEarlierServer(launcher, request.clone.name()));
+    if (id != request.own.volume_id) break;
+    settled = SettleBranchServer(launcher, request, has_new_data);
+  }
+  return settled;
+}
+
+// Removes the leftovers of both names. Returns the id that the branch has, or will have.
+absl::StatusOr<VolumeId> PrepareBranch(Launcher& launcher, const BranchRequest& request,
+                                       const BranchPlan& plan) {
+  const auto inherited = FindServerSpec(launcher, plan.parent.name);
+  if (inherited.ok() && !plan.parent.policy.Owns(inherited->volume_id))
+    RETURN_IF_ERROR(ForgetEarlierServer(launcher, plan.parent.name).status());
+  const auto is_continued = [&plan](const control::ServerSpec& spec) {
+    return !plan.existing && plan.server == spec;
+  };
+  ASSIGN_OR_RETURN(const VolumeId id, PrepareName(launcher, request.clone.name(), is_continued));
+  const bool is_as_planned = plan.existing ? id != VolumeId() && plan.existing->policy.Owns(id)
+                                           : plan.server || id == VolumeId();
+  if (!is_as_planned)
+    return absl::AbortedError("another command has changed volume " + request.clone.name());
+  return id == VolumeId() ? VolumeId(RandomId()) : id;
+}
+
+// The SQL and the group are stored first, so that the volume never exists without them.
+absl::StatusOr<control::CloneResult> CloneAfterSettings(Launcher& launcher, BranchRequest request,
+                                                        const BranchPlan& plan) {
+  if (plan.server) request.own.cloning_from = plan.parent.id();
+  ASSIGN_OR_RETURN(const auto parent, IfFound(FindServerSpec(launcher, plan.parent.name)));
+  if (!request.own.init_sql.empty() || request.own.shard.exists() ||
+      (parent && parent->has_init_sql))
+    RETURN_IF_ERROR(SettleBranchServer(launcher, request, /*has_new_data=*/true));
+  request.clone.set_id(request.own.volume_id.value());
+  return CloneVolume(launcher, request.clone);
 }
 
 }  // namespace
+
+absl::Status CheckIsCloneOf(const Launcher& launcher, const compute::VolumeEntry& volume,
+                            const compute::VolumeEntry& parent, bool resets) {
+  const std::string what = absl::StrCat("volume ", volume.name, " is not a clone of ", parent.name);
+  if (ParentNameOf(launcher, volume) != parent.name)
+    return control::Refused({what, "", "choose another name, or let --branch derive one"});
+  if (resets || volume.policy.parent.empty() || volume.policy.IsCloneOf(parent.name, parent.policy))
+    return absl::OkStatus();
+  return control::Refused(
+      {what, "its parent was an earlier volume of that name", "to replace its data, add --reset"});
+}
 
 std::string BranchVolumeName(const std::string& parent, const std::string& git_name) {
   constexpr size_t kMaxParentBytes = 20;
@@ -138,22 +229,28 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
   BranchPlan plan;
   RETURN_IF_ERROR(CheckIsNoGroup(launcher, name));
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  RETURN_IF_ERROR(engine->Find(parent).status());
+  ASSIGN_OR_RETURN(plan.parent, engine->Find(parent));
   // In this order: a server without a volume is then no part of a concurrent clone.
   ASSIGN_OR_RETURN(plan.server, IfFound(FindServerSpec(launcher, name)));
   ASSIGN_OR_RETURN(plan.existing, IfFound(engine->Find(name)));
+  if (plan.server && !(plan.existing ? plan.existing->policy.Owns(plan.server->volume_id)
+                                     : Continues(request, plan.parent, *plan.server))) {
+    plan.server.reset();
+  }
   RETURN_IF_ERROR(CheckBranchSettings(launcher, request));
   if (!plan.existing) {
+    if (plan.server && !plan.parent.policy.Owns(plan.server->cloning_from)) {
+      const std::string& group = plan.server->shard.group;
+      return control::Refused({group + " is an unfinished clone of another group", "",
+                               control::Command({"volume", "drop", group})});
+    }
     if (!request.reset || request.if_missing || plan.server) return plan;
     return control::Failed(absl::StatusCode::kNotFound,
                            {"there is no volume " + name + " to reset", "", "add --if-missing"});
   }
   if (!request.if_missing && !request.reset)
     return absl::AlreadyExistsError("volume " + name + " exists already");
-  if (ParentNameOf(launcher, *plan.existing) != parent) {
-    return control::Refused({absl::StrCat("volume ", name, " is not a clone of ", parent), "",
-                             "choose another name, or let --branch derive one"});
-  }
+  RETURN_IF_ERROR(CheckIsCloneOf(launcher, *plan.existing, plan.parent, request.reset));
   if (plan.server && plan.server->shard.exists() && !request.own.shard.exists())
     return control::Refused(
         {"volume " + name + " is a shard of " + plan.server->shard.group, "", "name the group"});
@@ -167,28 +264,20 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
   return plan;
 }
 
-absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, const BranchRequest& request) {
+absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request) {
   const std::string& name = request.clone.name();
   absl::Status raced = absl::AbortedError("another command has changed volume " + name);
   ASSIGN_OR_RETURN(const BranchPlan plan, PlanBranch(launcher, request));
+  ASSIGN_OR_RETURN(request.own.volume_id, PrepareBranch(launcher, request, plan));
   Branch branch{.was_reset = request.reset && (plan.existing || plan.server),
                 .was_serving = plan.existing && plan.server && !plan.server->stopped};
-  if (branch.was_reset) {
-    RETURN_IF_ERROR(DropForReset(launcher, name, plan));
-  } else if (plan.server && !plan.existing &&
-             !(plan.server->stopped && plan.server->has_init_sql)) {
-    RETURN_IF_ERROR(CommandsOf(launcher).forget(launcher, name));
-  }
+  if (branch.was_reset) RETURN_IF_ERROR(DropForReset(launcher, name, plan, request.own.volume_id));
   if (branch.was_reset || !plan.existing) {
-    // The SQL is stored first, so that the volume never exists without it.
-    ASSIGN_OR_RETURN(const auto parent, IfFound(FindServerSpec(launcher, request.clone.volume())));
-    if (!request.own.init_sql.empty() || (parent && parent->has_init_sql))
-      RETURN_IF_ERROR(SettleBranchServer(launcher, request, /*has_new_data=*/true));
-    const auto made = CloneVolume(launcher, request.clone);
+    const auto made = CloneAfterSettings(launcher, request, plan);
     if (absl::IsAlreadyExists(made.status()) && (request.if_missing || request.reset)) return raced;
     ASSIGN_OR_RETURN(branch.made, made);
   }
-  RETURN_IF_ERROR(SettleBranchServer(launcher, request, branch.was_reset));
+  RETURN_IF_ERROR(SettleExistingBranch(launcher, request, branch.made && plan.server));
   const int64_t old_expire_ms = plan.existing ? plan.existing->policy.expire_ms : 0;
   if (!request.expire_ms && old_expire_ms == 0) return branch;
   const auto volume = control::FindVolume(launcher.cluster(), name);

@@ -25,9 +25,13 @@ struct BranchRequest {
 };
 
 struct BranchPlan {
+  compute::VolumeEntry parent = {};
   std::optional<compute::VolumeEntry> existing = {};
-  std::optional<control::ServerSpec> server = {};  // also one that has lost its volume
+  std::optional<control::ServerSpec> server = {};  // without a volume, of a reset that is continued
 };
+// Only a reset accepts a clone of an earlier volume with the parent's name.
+absl::Status CheckIsCloneOf(const Launcher& launcher, const compute::VolumeEntry& volume,
+                            const compute::VolumeEntry& parent, bool resets);
 // Changes nothing, and refuses what EnsureBranch would.
 absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequest& request);
 
@@ -38,7 +42,7 @@ struct Branch {
 };
 // Leaves the server stopped if data or SQL have changed. ABORTED if a command on another machine was
 // faster; then repeat it. REQUIRES: LockBranch.
-absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, const BranchRequest& request);
+absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request);
 
 // The first start takes the endpoint and caches of the parent, except for `endpoint`.
 absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVolumeRequest& branch,

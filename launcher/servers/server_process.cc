@@ -107,6 +107,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   const auto command = CommandToServe(engine, serving);
   if (!command.ok()) return command.status();
   MountSpec spec{.volume = server.volume, .folder = *folder};
+  spec.volume_id = server.spec.volume_id.value();
   spec.hidden = true;
   spec.command = *command;
   spec.serves = engine.name;

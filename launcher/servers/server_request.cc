@@ -23,7 +23,11 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   return spec;
 }
 
-void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec) {
+absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec) {
+  if (spec.volume_id != compute::VolumeId() && spec.volume_id != settings.volume_id)
+    return absl::AbortedError("another command has given the name to another volume");
+  spec.volume_id = settings.volume_id;
+  spec.cloning_from = settings.cloning_from;
   spec.engine = settings.engine;
   spec.stopped = true;
   spec.options = settings.options;
@@ -31,6 +35,7 @@ void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spe
   const int bus_port = spec.shard.bus_port;
   spec.shard = settings.shard;
   if (spec.shard.exists()) spec.shard.bus_port = bus_port;
+  return absl::OkStatus();
 }
 
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,

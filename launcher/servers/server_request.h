@@ -35,13 +35,15 @@ struct ServerRequest {
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request);
 
-// Such a spec outlives its volume during a clone or reset, so only `hexad volume drop` may forget it.
+// Such a spec is without a volume during a clone or reset, so only a drop or a new volume may forget it.
 inline bool AwaitsItsClone(const control::ServerSpec& spec) {
-  return spec.stopped && (spec.has_init_sql || spec.shard.exists());
+  return spec.stopped &&
+         (spec.has_init_sql || spec.shard.exists() || spec.cloning_from != compute::VolumeId());
 }
 
-// For SiteCommands::save_stopped. `spec` keeps its ports and its endpoint.
-void AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec);
+// For SiteCommands::save_stopped. `spec` keeps its ports and its endpoint. ABORTED if it is the spec
+// of another volume of that name.
+absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec);
 
 struct RunningServer {
   std::string volume;

@@ -8,13 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/micros_since.h"
-#include "control/servers/init_scripts.h"
 #include "control/volume_role.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/await_server.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/pool/pool.h"
 #include "launcher/servers/replicas/local_replicas.h"
@@ -127,19 +127,6 @@ absl::Status EnsureProcessesUnlessPaused(const Launcher& launcher, const SavedSe
                                              : EnsureProcesses(launcher, server, awake);
 }
 
-// Saves it as stopped, and then stops whatever its endpoint has started meanwhile.
-absl::StatusOr<PendingStop> CommitStop(Launcher& launcher, SavedServer& server) {
-  auto stop = BeginStop(launcher, {server.volume});
-  server.spec.stopped = true;
-  absl::Status done = CommitServer(launcher, server);
-  if (done.ok()) done = AwaitEndpointRelease(launcher, server.volume);
-  if (!done.ok()) return done;
-  if (!stop.ok() || !server.spec.endpoint.exists()) return stop;
-  auto later = BeginStop(launcher, {server.volume});
-  if (later.ok() && later->mounts.empty()) later->mounts = stop->mounts;
-  return later;
-}
-
 struct ServerChange {
   control::ServerSpec before;
   SavedServer after;
@@ -162,6 +149,8 @@ absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerReque
   pages.page_size = kServerPageSize;
   absl::Status done = EnsureVolume(launcher, **cluster, volume, pages);
   if (!done.ok()) return done;
+  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, (*cluster)->Find(volume));
+  RETURN_IF_ERROR(BindServer(entry, before->spec, after->spec));
   const bool differs = after->spec != before->spec;
   if (RepeatsOverriddenOption(launcher.dir(), *before, request)) {
     done = CommitRepeatedOptions(launcher, *after, request.options.set);
@@ -261,6 +250,7 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
 }  // namespace
 
 absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request) {
+  RETURN_IF_ERROR(PrepareName(launcher, request.volume, AwaitsItsClone).status());
   const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
   FileLock awake = AwakeLock(launcher.dir(), request.volume);
   const auto change =
@@ -310,7 +300,7 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
   SavedServer server{.volume = settings.volume};
   if (known.ok()) server.spec = known->spec;
   if (!settings.spec.program_dirs.empty()) server.spec.program_dirs = settings.spec.program_dirs;
-  AdoptSettings(settings.spec, server.spec);
+  RETURN_IF_ERROR(AdoptSettings(settings.spec, server.spec));
   std::vector<std::string>& options = server.spec.options;
   const std::vector<std::string> references = TakeReferences(options);
   ASSIGN_OR_RETURN(
@@ -319,33 +309,6 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
   options.insert(options.end(), references.begin(), references.end());
   if (!known.ok() || known->spec != server.spec) RETURN_IF_ERROR(CommitServer(launcher, server));
   return std::vector<std::string>();
-}
-
-absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
-  if (!HasServer(launcher.dir(), volume)) return absl::OkStatus();
-  const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
-    if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
-    auto server = LoadServer(launcher.dir(), volume);
-
-    if (server.ok() && server->spec.endpoint.exists()) return CommitStop(launcher, *server);
-    return BeginStop(launcher, {volume});
-  });
-  const ClusterDir& dir = launcher.dir();
-  RETURN_IF_ERROR(stop.status());
-  // A clean shutdown would wait for a quorum that is gone. If the signal fails, AwaitStop escalates.
-  for (const Mount& mount : stop->mounts) Signal(mount.process, SIGKILL).IgnoreError();
-  absl::Status done = AwaitStop(launcher, *stop);
-  const control::ServerSpec spec = LoadServer(dir, volume).value_or(SavedServer()).spec;
-  if (done.ok()) done = control::RetirePorts(launcher.cluster(), volume, spec);
-  if (done.ok()) done = control::ServerRegister(launcher.cluster(), volume).Remove();
-  if (done.ok() && spec.has_init_sql)
-    done = control::WriteInitScripts(launcher.cluster(), volume, {});
-  if (done.ok()) done = SecretStore(dir.secrets_folder(), volume).Remove();
-  if (!done.ok()) return done;
-  if (dir.StateOf(volume) == ProcessState::kDown) dir.Forget(volume);
-  std::error_code error;  // last, so that StartServers finishes an interrupted drop
-  std::filesystem::remove_all(dir.server_folder(volume), error);
-  return absl::ErrnoToStatus(error.value(), "cannot delete " + dir.server_folder(volume));
 }
 
 absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
@@ -358,9 +321,12 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   if (!moved.ok()) launcher.Add(std::move(moved));
   std::map<std::string, pid_t> awaited;  // with the earlier mount
   for (const std::string& volume : volumes) {
-    if (absl::IsNotFound((*cluster)->Find(volume).status())) {
-      if (AwaitsItsClone(LoadServer(launcher.dir(), volume).value_or(SavedServer()).spec)) continue;
-      if (absl::Status gone = ForgetServer(launcher, volume); !gone.ok()) launcher.Add(gone);
+    const auto entry = (*cluster)->Find(volume);
+    const control::ServerSpec spec =
+        LoadServer(launcher.dir(), volume).value_or(SavedServer()).spec;
+    if (entry.ok() ? !entry->policy.Owns(spec.volume_id) : absl::IsNotFound(entry.status())) {
+      if (const auto gone = ForgetEarlierServer(launcher, volume); !gone.ok())
+        launcher.Add(gone.status());
       continue;
     }
     const pid_t earlier = DescribeMount(launcher.dir(), volume).process.pid;

@@ -18,7 +18,6 @@ absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& req
 absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
 absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
                                                            const SavedServer& settings);
-absl::Status ForgetServer(Launcher& launcher, const std::string& volume);
 
 struct StartedServers {
   size_t count = 0;          // that were down and now serve

@@ -7,6 +7,7 @@
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "launcher/volumes.h"
@@ -42,12 +43,11 @@ absl::Status CheckLocalPaths(const ServerRequest& request) {
 }  // namespace
 
 const SiteCommands& CommandsOf(const Launcher& launcher) {
-  static constexpr SiteCommands kLocal{CheckLocalPaths,        Serve,        StopServer,
-                                       SaveStoppedServer,      ForgetServer, BacktrackWithServer,
+  static constexpr SiteCommands kLocal{CheckLocalPaths,        Serve, StopServer, SaveStoppedServer,
+                                       BacktrackWithServer,
                                        /*stores_secrets=*/true};
-  static constexpr SiteCommands kHosts{CheckPathsOnHosts,   ServeOnHosts,
-                                       StopServerOnHosts,   SaveStoppedServerOnHosts,
-                                       ForgetServerOnHosts, BacktrackOnHosts};
+  static constexpr SiteCommands kHosts{CheckPathsOnHosts, ServeOnHosts, StopServerOnHosts,
+                                       SaveStoppedServerOnHosts, BacktrackOnHosts};
   return launcher.record().on_hosts() ? kHosts : kLocal;
 }
 
@@ -70,6 +70,21 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launcher,
+                                                               SavedServer& server,
+                                                               control::InitScripts scripts) {
+  compute::VolumeId& id = server.spec.volume_id;
+  if (id == compute::VolumeId()) {
+    ASSIGN_OR_RETURN(id, ForgetEarlierServer(launcher, server.volume));
+    if (id == compute::VolumeId()) return UnknownVolume(server.volume);
+  }
+  scripts.volume_id = id;
+  server.spec.has_init_sql = !scripts.All().empty();
+  if (server.spec.has_init_sql)
+    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), server.volume, scripts));
+  return CommandsOf(launcher).save_stopped(launcher, server);
+}
+
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,
                            const OwnSettings& own) {
   const auto known = CurrentSpec(launcher, parent);
@@ -77,21 +92,20 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
   SavedServer server{.volume = clone, .spec = *known};
   if (known->origin.empty() && known->port != 0) server.spec.origin = parent;
   server.spec.shard = own.shard;
+  server.spec.volume_id = own.volume_id;
+  server.spec.cloning_from = own.cloning_from;
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(launcher.cluster(), parent, *known));
-  server.spec.has_init_sql = known->has_init_sql || !own.init_sql.empty();
-  if (server.spec.has_init_sql)
-    RETURN_IF_ERROR(
-        control::WriteInitScripts(launcher.cluster(), clone, {scripts.All(), own.init_sql}));
+  const control::InitScripts all{scripts.All(), own.init_sql};
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   // With the parent's references, the clone refuses to start instead of dropping a password.
   const auto options =
       SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
   if (options.ok()) server.spec.options = engine->OptionsOfClone(*options);
-  const auto warnings = CommandsOf(launcher).save_stopped(launcher, server);
+  const auto warnings = SaveServerWithScripts(launcher, server, all);
   if (!warnings.ok()) {
     server.spec.options = known->options;
-    RETURN_IF_ERROR(CommandsOf(launcher).save_stopped(launcher, server).status());
+    RETURN_IF_ERROR(SaveServerWithScripts(launcher, server, all).status());
     return warnings.status();
   }
   std::ranges::for_each(*warnings, launcher.options().say);
@@ -101,10 +115,7 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
 absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
     Launcher& launcher, const std::string& volume, const control::ServerSpec& original,
     const std::vector<std::string>& init_sql) {
-  SavedServer server{.volume = volume,
-                     .spec = {.engine = original.engine, .has_init_sql = !init_sql.empty()}};
-  if (!init_sql.empty())
-    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), volume, {.inherited = init_sql}));
+  SavedServer server{.volume = volume, .spec = {.engine = original.engine}};
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   std::vector<std::string> options = original.options;
   const std::vector<std::string> lost = TakeReferences(options);
@@ -118,7 +129,8 @@ absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
                                     "; pass it again: ", control::Command({engine->name, volume}),
                                     " -- OPTION"));
   }
-  ASSIGN_OR_RETURN(const auto left_out, CommandsOf(launcher).save_stopped(launcher, server));
+  ASSIGN_OR_RETURN(const auto left_out,
+                   SaveServerWithScripts(launcher, server, {.inherited = init_sql}));
   warnings.insert(warnings.end(), left_out.begin(), left_out.end());
   return warnings;
 }

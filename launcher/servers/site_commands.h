@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "control/servers/init_scripts.h"
 #include "launcher/servers/servers.h"
 
 namespace hexad::launcher {
@@ -19,8 +20,6 @@ struct SiteCommands {
   // warning for each option that this site cannot store. It can be repeated.
   absl::StatusOr<std::vector<std::string>> (*save_stopped)(Launcher& launcher,
                                                            const SavedServer& settings);
-  // For a volume that was dropped.
-  absl::Status (*forget)(Launcher& launcher, const std::string& volume);
   // A server that should run starts again, even if the backtrack fails or this process dies.
   absl::StatusOr<BacktrackResult> (*backtrack)(Launcher& launcher, const std::string& volume,
                                                const v1::Target& target);
@@ -32,10 +31,18 @@ const SiteCommands& CommandsOf(const Launcher& launcher);
 // Refuses what the engine, the site or the cluster's level does not support.
 absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
 
+// Stores the scripts, if there are any, and then calls save_stopped. Unless the spec names its volume,
+// they are for the one that has the name now.
+absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launcher,
+                                                               SavedServer& server,
+                                                               control::InitScripts scripts);
+
 // What a clone does not get from its parent.
 struct OwnSettings {
   std::string init_sql = {};
   control::ShardSpec shard = {};
+  compute::VolumeId volume_id = {};     // default: that of the volume which has the name
+  compute::VolumeId cloning_from = {};  // as in ServerSpec
 };
 // Gives a new clone a stopped server with its parent's options, which may require a password.
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,

@@ -16,6 +16,11 @@ namespace hexad::dynamodb {
 
 inline constexpr std::string_view kBackupPrefix = "dynamodb-backup-";
 
+// Of the registers of a volume's backups. Each key ends with Backup::clone.
+inline std::string BackupRegisterPrefix(const std::string& volume) {
+  return "dynamodb-backup/" + volume + "/";
+}
+
 // A clone of the whole volume, and what it was made for. A register stores this.
 struct Backup {
   std::string clone = {};  // kBackupPrefix, the time and a random number; so they sort by age

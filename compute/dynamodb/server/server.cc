@@ -58,8 +58,8 @@ class AsioServer final : public Server, private Environment {
              metrics::MetricsServer& metrics)
       : page_waits_(metrics.Counter("hexad_dynamodb_page_waits_total",
                                     "Times that a volume's write queue waited for pages")),
-        volumes_(volumes, *this),
         traffic_(metrics),
+        volumes_(volumes, *this, traffic_),
         cluster_(volumes.nodes),
         registers_(std::make_shared<compute::GrpcNodeCalls>(volumes.nodes)),
         forwarder_(std::bind_front(WriterCandidates, options),
@@ -107,8 +107,8 @@ class AsioServer final : public Server, private Environment {
   prometheus::Counter& page_waits_;
   const std::unique_ptr<compute::Runners> runners_ =
       std::async(std::launch::async, StartBatchThreads).get();
-  TableVolumes volumes_;
   Traffic traffic_;
+  TableVolumes volumes_;
   compute::ClusterClient cluster_;
   compute::RegisterClient registers_;
   const VolumeSite::Parts site_parts_{volumes_, *this, traffic_, cluster_, registers_};

@@ -42,6 +42,7 @@ std::shared_ptr<TableVolume> TableVolumes::Wrap(const std::string& name,
   const absl::MutexLock lock(&mutex_);
   std::shared_ptr<TableVolume>& known = by_name_[name];
   if (known == nullptr || &known->database().volume() != volume.get()) {
+    traffic_.NoteTimeline(name, volume->Status().manifest.timeline);
     compute::ReplicaHooks hooks;
     if (is_replica())
       hooks.admit = std::bind_front(&compute::ReplicaVolumes::Admit, source_.followed);

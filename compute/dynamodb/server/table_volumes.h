@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/dynamodb/host/table_volume.h"
 #include "compute/dynamodb/server/server.h"
+#include "compute/dynamodb/server/traffic.h"
 #include "compute/server/open_volumes.h"
 
 namespace hexad::dynamodb {
@@ -16,8 +17,8 @@ namespace hexad::dynamodb {
 // Thread-safe.
 class TableVolumes {
  public:
-  TableVolumes(VolumeSource source, Environment& environment)
-      : source_(std::move(source)), environment_(environment) {}
+  TableVolumes(VolumeSource source, Environment& environment, Traffic& traffic)
+      : source_(std::move(source)), environment_(environment), traffic_(traffic) {}
 
   bool is_replica() const { return source_.followed != nullptr; }
   bool is_writer() const { return !is_replica() && !source_.opened->is_standby(); }
@@ -38,6 +39,7 @@ class TableVolumes {
 
   const VolumeSource source_;
   Environment& environment_;
+  Traffic& traffic_;
   absl::Mutex mutex_;
   std::map<std::string, std::shared_ptr<TableVolume>> by_name_ ABSL_GUARDED_BY(mutex_);
 };

@@ -24,6 +24,11 @@ Traffic::Traffic(metrics::MetricsServer& metrics)
     : family_(metrics.CounterFamily("hexad_dynamodb_capacity_units_total",
                                     "Consumed capacity, by AWS's rules")) {}
 
+void Traffic::NoteTimeline(const std::string& volume, TimelineId timeline) {
+  const absl::MutexLock lock(&mutex_);
+  hot_keys_.NoteTimeline(volume, timeline);
+}
+
 void Traffic::Count(const std::string& volume, std::span<const Consumption> consumed,
                     bool throttles) {
   const Instant now = compute::MonotonicNow();

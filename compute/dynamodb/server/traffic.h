@@ -18,6 +18,7 @@ class Traffic {
  public:
   explicit Traffic(metrics::MetricsServer& metrics);
 
+  void NoteTimeline(const std::string& volume, TimelineId timeline);  // see HotKeys
   void Count(const std::string& volume, std::span<const Consumption> consumed, bool throttles);
   absl::Status Admit(const std::string& volume, const Consumption& wanted,
                      std::span<const Consumption> pending);

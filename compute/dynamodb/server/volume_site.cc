@@ -76,6 +76,15 @@ absl::StatusOr<std::vector<Backup>> VolumeSite::ListBackups() {
       return absl::DataLossError("the register of a backup is damaged");
     backups.push_back(*std::move(backup));
   }
+  if (backups.empty()) return backups;
+  // Those of an earlier volume of this name remain if a program dropped it through the library.
+  ASSIGN_OR_RETURN(const compute::VolumeEntry own, parts_.cluster.Find(volume_));
+  ASSIGN_OR_RETURN(const auto entries, parts_.cluster.List());
+  std::set<std::string> foreign;
+  for (const compute::VolumeEntry& entry : entries) {
+    if (!entry.policy.IsCloneOf(own.name, own.policy)) foreign.insert(entry.name);
+  }
+  std::erase_if(backups, [&](const Backup& backup) { return foreign.contains(backup.clone); });
   return backups;
 }
 

@@ -55,7 +55,7 @@ class VolumeSite final : public Site {
 
  private:
   std::string RegisterOf(const std::string& clone) const {
-    return "dynamodb-backup/" + volume_ + "/" + clone;
+    return BackupRegisterPrefix(volume_) + clone;
   }
   absl::Status SetRegister(const std::string& clone, const std::string& value);
   compute::Volume& volume() const { return tables_->database().volume(); }

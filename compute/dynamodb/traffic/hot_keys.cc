@@ -23,6 +23,19 @@ void HotKeys::Rotate(Instant now) {
   if (age >= kWindow * 2) last_ = {};
 }
 
+void HotKeys::NoteTimeline(const std::string& volume, TimelineId timeline) {
+  if (std::exchange(timelines_[volume], timeline) == timeline) return;
+  for (Window* window : {&current_, &last_}) {
+    if (const auto old = window->volumes.extract(volume)) window->size -= old.mapped().size();
+  }
+  // A volume that is erased here has no keys to lose.
+  if (timelines_.size() < kCapacity) return;
+  std::erase_if(timelines_, [&](const auto& one) {
+    return one.first != volume && !current_.volumes.contains(one.first) &&
+           !last_.volumes.contains(one.first);
+  });
+}
+
 void HotKeys::EvictHalf() {
   std::vector<uint64_t> weights;
   for (const auto& [volume, counters] : current_.volumes) {

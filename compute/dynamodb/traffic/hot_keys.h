@@ -12,6 +12,7 @@
 
 #include "compute/dynamodb/tables/consumption.h"
 #include "quorum/base/instant.h"
+#include "quorum/base/types.h"
 
 namespace hexad::dynamodb {
 
@@ -31,6 +32,8 @@ class HotKeys {
     Duration period;  // in which they were counted; at least a second
   };
 
+  // Call it before a volume is used. It forgets the keys of any other timeline that had the name.
+  void NoteTimeline(const std::string& volume, TimelineId timeline);
   void Count(const std::string& volume, const Consumption& consumed, Instant now);
   // The hottest first. Without a table, of all.
   std::vector<HotKey> Top(const std::string& volume, const std::string& table, size_t limit,
@@ -55,6 +58,7 @@ class HotKeys {
 
   Window current_;
   Window last_;
+  std::map<std::string, TimelineId> timelines_;  // about kCapacity at most
 };
 
 }  // namespace hexad::dynamodb

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/server_specs.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
 #include "servers/supervisor_core.h"
@@ -85,6 +85,18 @@ absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& 
         return report && !report->is_known;
       });
   return released.ok() ? RemovePauseMarker(dir, volume) : released;
+}
+
+absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server) {
+  auto stop = BeginStop(local, {server.volume});
+  server.spec.stopped = true;
+  absl::Status done = CommitServer(local, server);
+  if (done.ok()) done = AwaitEndpointRelease(local, server.volume);
+  if (!done.ok()) return done;
+  if (!stop.ok() || !server.spec.endpoint.exists()) return stop;
+  auto later = BeginStop(local, {server.volume});
+  if (later.ok() && later->mounts.empty()) later->mounts = stop->mounts;
+  return later;
 }
 
 }  // namespace hexad::launcher

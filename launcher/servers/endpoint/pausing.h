@@ -7,7 +7,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "launcher/local_cluster.h"
+#include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/local_supervisors.h"
 
 namespace hexad::launcher {
 
@@ -28,5 +30,9 @@ absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& v
 // Returns once the endpoint has closed the volume's ports, and will start nothing for it.
 // REQUIRES: its saved spec is stopped.
 absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume);
+
+// Saves it as stopped, and then stops whatever its endpoint has started meanwhile.
+// REQUIRES: the cluster's lock.
+absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server);
 
 }  // namespace hexad::launcher

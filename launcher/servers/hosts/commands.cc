@@ -12,7 +12,6 @@
 #include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
-#include "control/servers/init_scripts.h"
 #include "control/servers/server_wait.h"
 #include "control/servers/switchover.h"
 #include "control/time_travel.h"
@@ -20,6 +19,7 @@
 #include "launcher/servers/clones/client_files.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/hosts/registration.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/server_process.h"
 #include "process/status_macros.h"
 #include "servers/core/replica_lease.h"
@@ -209,6 +209,7 @@ absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
   const Deployment deployment = launcher.record().deployment;
   std::vector<SavedServer> wanted;
   for (const HostedServer& hosted : deployment.servers) {
+    RETURN_IF_ERROR(ForgetEarlierServer(launcher, hosted.volume).status());
     const auto known = ReadSpecOrNone(launcher.cluster(), hosted.volume);
     if (!known.ok()) return known.status();
     const bool is_new = known->port == 0;
@@ -311,25 +312,12 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
   ASSIGN_OR_RETURN(const ServerSpec old, ReadSpecToReplace(launcher.cluster(), settings.volume));
   ServerSpec spec = old;
-  AdoptSettings(settings.spec, spec);
+  RETURN_IF_ERROR(AdoptSettings(settings.spec, spec));
   if (old.port == 0) spec.origin = settings.spec.origin;
   std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
   if (spec != old)
     RETURN_IF_ERROR(ServerRegister(launcher.cluster(), settings.volume).Advance(spec).status());
   return warnings;
-}
-
-absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) {
-  const control::Cluster cluster = launcher.cluster();
-  RETURN_IF_ERROR(RemoveClientFiles(launcher.dir(), volume));
-  ServerRegister source(cluster, volume);
-  const auto spec = source.Read();
-  if (absl::IsNotFound(spec.status())) return absl::OkStatus();
-  if (spec.ok()) RETURN_IF_ERROR(control::RetirePorts(cluster, volume, *spec));
-  if (absl::Status removed = source.Remove(); !removed.ok()) return removed;
-  if (spec.ok() && spec->has_init_sql)
-    RETURN_IF_ERROR(control::WriteInitScripts(cluster, volume, {}));
-  return control::AwaitNoServer(cluster, volume);
 }
 
 absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,

@@ -27,7 +27,6 @@ absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
                                const std::string& volume);
 absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& launcher,
                                                                   const SavedServer& settings);
-absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume);
 // Stops a server that has an endpoint, and fences any other. Waits for its successor.
 absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,
                                                  const v1::Target& target);

@@ -11,6 +11,7 @@
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/servers/clones/client_files.h"
 #include "launcher/servers/hosts/host_spec.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -72,7 +73,7 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
     ASSIGN_OR_RETURN(const compute::VolumeEntry entry, engine.Find(before.volume));
     // Its password derives from this, and so survives a reset.
     if (spec.clone_id == 0)
-      spec.clone_id = spec.shard.exists() ? spec.shard.group_id : entry.timeline.value();
+      spec.clone_id = spec.shard.exists() ? spec.shard.group_id : entry.id().value();
   }
   return spec;
 }
@@ -127,12 +128,13 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   const std::string& volume = request.volume;
   const control::Cluster cluster = launcher.cluster();
   RETURN_IF_ERROR(CheckReplicasFit(launcher, request.endpoint.replicas.value_or(0)));
+  RETURN_IF_ERROR(PrepareName(launcher, volume, AwaitsItsClone).status());
   const control::ClonePolicy policy = launcher.record().deployment.Clones();
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
   ASSIGN_OR_RETURN(const auto callers, control::ListReporters(cluster));
   const std::vector<Candidate> candidates = control::CandidatesOf(callers, volume);
-  ASSIGN_OR_RETURN(const ServerSpec before, ReadSpecToReplace(cluster, volume));
+  ASSIGN_OR_RETURN(ServerSpec before, ReadSpecToReplace(cluster, volume));
   ASSIGN_OR_RETURN(ServerSpec after,
                    ChooseCandidates(launcher, *engine, {volume, before}, callers));
   ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
@@ -146,6 +148,8 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   compute::CreateOptions pages;
   pages.page_size = kServerPageSize;
   RETURN_IF_ERROR(EnsureVolume(launcher, *engine, volume, pages));
+  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, engine->Find(volume));
+  RETURN_IF_ERROR(BindServer(entry, before, after));
 
   SpecChange change{before, after, after != before, is_clone ? CountManagers(callers) : 0};
   const bool restarts = request.restart || AreBackingOff(candidates) || control::IsHeld(before);

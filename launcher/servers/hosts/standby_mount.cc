@@ -137,6 +137,8 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   if (!script.ok()) return script.status();
   std::vector<std::string> command = StandbyMountCommand(options, engine, serving);
   command.insert(command.end(), {"--listen", MountListenAddress(options, spec)});
+  if (spec.volume_id != compute::VolumeId())
+    command.insert(command.end(), {"--volume-id", absl::StrCat(spec.volume_id.value())});
   if (spec.shard.exists()) command.emplace_back("--sync-on-close");
   if (spec.use_reserve) command.emplace_back("--use-reserve");
   CacheOnHost(options, spec).AppendFlagsTo(command);

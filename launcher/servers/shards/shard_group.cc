@@ -8,6 +8,7 @@
 #include "control/volume_policy.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/leftovers.h"
 #include "launcher/servers/shards/slot_check.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -22,9 +23,24 @@ ShardSpec MemberOf(const ShardSpec& group, int index) {
   return {.group = group.group, .group_id = group.group_id, .index = index, .count = group.count};
 }
 
-// This also marks its server as stopped.
-absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard) {
+bool IsInGroup(const control::ServerSpec& spec, const ShardSpec& group) {
+  return spec.shard.group == group.group && spec.shard.group_id == group.group_id;
+}
+
+// Asks the nodes only if the shard's spec is gone, so that a local group can be stopped without them.
+bool HasOtherVolume(const Launcher& launcher, const ShardSpec& group, int index) {
+  const auto spec = FindServerSpec(launcher, group.VolumeOf(index));
+  if (spec.ok() ? IsInGroup(*spec, group) : !absl::IsNotFound(spec.status())) return false;
+  return control::FindVolume(launcher.cluster(), group.VolumeOf(index)).ok();
+}
+
+// This also marks its server as stopped. With `cloning_from`, its volume need not exist yet.
+absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard,
+                       compute::VolumeId cloning_from = {}) {
   SavedServer server{.volume = shard.VolumeOf(shard.index)};
+  const auto is_own = [&shard](const control::ServerSpec& spec) { return IsInGroup(spec, shard); };
+  ASSIGN_OR_RETURN(const compute::VolumeId id,
+                   ForgetEarlierServer(launcher, server.volume, is_own));
   const auto known = FindServerSpec(launcher, server.volume);
   if (!absl::IsNotFound(known.status())) {
     ASSIGN_OR_RETURN(server.spec, known);
@@ -34,6 +50,8 @@ absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard) {
   }
   server.spec.engine = "redis";
   server.spec.shard = shard;
+  server.spec.volume_id = id == compute::VolumeId() ? compute::VolumeId(RandomId()) : id;
+  server.spec.cloning_from = cloning_from;
   return CommandsOf(launcher).save_stopped(launcher, server).status();
 }
 
@@ -48,8 +66,11 @@ absl::Status CheckFreeForGroup(const Launcher& launcher, const std::string& volu
 
 bool IsAssembled(const Launcher& launcher, const ShardSpec& group, int index) {
   const auto known = FindServerSpec(launcher, group.VolumeOf(index));
-  return known.ok() && known->port == 0 && known->shard.group == group.group &&
-         known->shard.count == group.count;
+  if (!known.ok() || known->port != 0 || known->shard.group != group.group ||
+      known->shard.count != group.count)
+    return false;
+  const auto volume = control::FindVolume(launcher.cluster(), group.VolumeOf(index));
+  return volume.ok() && volume->policy.Owns(known->volume_id);
 }
 
 BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int index,
@@ -67,18 +88,38 @@ BranchRequest ShardClone(const ShardSpec& parent, const ShardSpec& clone, int in
 
 }  // namespace
 
+absl::StatusOr<bool> IsShardOf(const Launcher& launcher, const ShardSpec& group,
+                               const compute::VolumeEntry& volume) {
+  const auto spec = FindServerSpec(launcher, volume.name);
+  if (absl::IsNotFound(spec.status())) return false;
+  RETURN_IF_ERROR(spec.status());
+  return IsInGroup(*spec, group) && volume.policy.Owns(spec->volume_id);
+}
+
+absl::Status CheckIsNoShard(const Launcher& launcher, const std::string& name) {
+  const size_t dash = name.rfind('-');
+  if (dash == std::string::npos) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto group, FindGroup(launcher, name.substr(0, dash)));
+  for (int index = 1; group && index <= group->count; ++index) {
+    if (group->VolumeOf(index) != name || HasOtherVolume(launcher, *group, index)) continue;
+    return control::Refused({absl::StrCat("volume ", name, " is one shard of ", group->group),
+                             "alone, it would disagree with the others about keys and slots",
+                             "give the command the name " + group->group});
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::optional<ShardSpec>> FindWholeGroup(const Launcher& launcher,
                                                         const std::string& name) {
-  if (const size_t dash = name.rfind('-'); dash != std::string::npos) {
-    ASSIGN_OR_RETURN(const auto group, FindGroup(launcher, name.substr(0, dash)));
-    for (int index = 1; group && index <= group->count; ++index) {
-      if (group->VolumeOf(index) != name) continue;
-      return control::Refused({absl::StrCat("volume ", name, " is one shard of ", group->group),
-                               "alone, it would disagree with the others about keys and slots",
-                               "give the command the name " + group->group});
-    }
+  RETURN_IF_ERROR(CheckIsNoShard(launcher, name));
+  ASSIGN_OR_RETURN(auto group, FindGroup(launcher, name));
+  for (int index = 2; group && index <= group->count; ++index) {
+    if (!HasOtherVolume(launcher, *group, index)) continue;
+    return control::Refused({"the group " + name + " is partly dropped",
+                             group->VolumeOf(index) + " is another volume now",
+                             control::Command({"volume", "drop", name})});
   }
-  return FindGroup(launcher, name);
+  return group;
 }
 
 absl::Status CheckGroupComplete(const ShardSpec& group) {
@@ -136,7 +177,8 @@ absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
   }
   compute::CreateOptions pages;
   pages.page_size = kServerPageSize;
-  return AssembleGroup(launcher, group, [&](int index) {
+  return AssembleGroup(launcher, group, [&](int index) -> absl::Status {
+    RETURN_IF_ERROR(PrepareName(launcher, group.VolumeOf(index)));
     return EnsureVolume(launcher, *engine, group.VolumeOf(index), pages);
   });
 }
@@ -160,6 +202,7 @@ absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const 
 absl::Status StopGroup(Launcher& launcher, const ShardSpec& group) {
   absl::Status all;
   for (int index = 1; index <= group.count; ++index) {
+    if (HasOtherVolume(launcher, group, index)) continue;
     const absl::Status stopped =
         CommandsOf(launcher).stop(launcher, "redis", group.VolumeOf(index));
     if (!absl::IsNotFound(stopped)) all.Update(stopped);
@@ -190,10 +233,12 @@ absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const L
 
 absl::Status CloneGroup(Launcher& launcher, const ShardSpec& parent, const ShardSpec& clone,
                         servers::GuardOverrides overrides, bool dry_run) {
-  for (int index = 1; index <= clone.count; ++index)
+  ASSIGN_OR_RETURN(const BranchPlan first,
+                   PlanBranch(launcher, ShardClone(parent, clone, 1, overrides)));
+  for (int index = 2; index <= clone.count; ++index)
     RETURN_IF_ERROR(PlanBranch(launcher, ShardClone(parent, clone, index, overrides)).status());
   if (dry_run) return absl::OkStatus();
-  RETURN_IF_ERROR(SaveShard(launcher, clone));
+  RETURN_IF_ERROR(SaveShard(launcher, clone, first.parent.id()));
   RETURN_IF_ERROR(StopGroup(launcher, clone));
   for (int index = 1; index <= clone.count; ++index)
     RETURN_IF_ERROR(EnsureBranch(launcher, ShardClone(parent, clone, index, overrides)).status());

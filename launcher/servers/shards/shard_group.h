@@ -15,7 +15,11 @@ namespace hexad::launcher {
 
 using Lsns = std::vector<uint64_t>;  // one for each shard
 
-// FindGroup, which also refuses a single shard.
+// False if the shard's name has gone to another volume, as it can after an interrupted drop.
+absl::StatusOr<bool> IsShardOf(const Launcher& launcher, const control::ShardSpec& group,
+                               const compute::VolumeEntry& volume);
+absl::Status CheckIsNoShard(const Launcher& launcher, const std::string& name);
+// FindGroup, which also refuses a single shard, and a group that has lost a name to another volume.
 absl::StatusOr<std::optional<control::ShardSpec>> FindWholeGroup(const Launcher& launcher,
                                                                  const std::string& name);
 // Refuses to start a shard during an unfinished backtrack or clone.

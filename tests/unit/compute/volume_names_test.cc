@@ -79,6 +79,16 @@ TEST(VolumeNamesTest, AnEntryIsReadAsItWasWritten) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeName("dev", "\xff").status()));
 }
 
+TEST(VolumeNamesTest, AVolumeWithoutAStoredIdHasThatOfItsTimeline) {
+  VolumeEntry entry = Entry(0xB);
+  EXPECT_EQ(entry.id(), VolumeId(0xB));
+  entry.policy = {.id = VolumeId(0xA), .parent_id = VolumeId(0x9)};
+  const auto read = DecodeName("dev", EncodeEntry(entry));
+  ASSERT_TRUE(read.ok() && read->has_value()) << read.status();
+  EXPECT_EQ((*read)->id(), VolumeId(0xA));
+  EXPECT_EQ((*read)->policy, entry.policy);
+}
+
 TEST(VolumeNamesTest, ARepeatedRegistrationKeepsANewerPolicy) {
   VolumeEntry used = Entry(0xB);
   used.policy.is_protected = true;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_names.h"
 #include "compute/repair/catalog.h"
+#include "control/recovery/new_cluster.h"
 #include "control/recovery/pg_remains.h"
 #include "control/recovery/plan.h"
 #include "control/recovery/plan_json.h"
@@ -349,6 +350,23 @@ TEST_F(RecoveryPlan, ANewPlanStillTellsOfVolumesThatWereRenamedOrFreed) {
   cut.clone = std::exchange(cut.timeline, TimelineId(76));
   first.volumes.push_back({.name = "other", .timeline = TimelineId(5), .fate = Fate::kGone});
   EXPECT_EQ(Make(first).volumes, first.volumes);
+}
+
+// A name that was restored from its manifest has no id. With an invented one it would lose its settings.
+TEST_F(RecoveryPlan, AVolumeThatIsCutKeepsItsIdAndGetsNoNewOne) {
+  const Plan plan = Make();
+  PlannedVolume cut = plan.volumes.at(0);
+  cut.fate = Fate::kCut;
+  cut.clone = TimelineId(76);
+  const std::string& stored = plan.registers.at(compute::NameKey(cut.name));
+  for (const compute::VolumeId id : {compute::VolumeId(42), compute::VolumeId()}) {
+    compute::VolumeEntry before = compute::DecodeName(cut.name, stored).value().value();
+    before.policy.id = id;
+    const auto value = RecoveredName(plan, cut, compute::EncodeEntry(before));
+    const auto after = compute::DecodeName(cut.name, value.value()).value().value();
+    EXPECT_EQ(after.timeline, cut.clone);
+    EXPECT_EQ(after.policy.id, id);
+  }
 }
 
 TEST_F(RecoveryPlan, ANewPlanKeepsTheCutOfAnUnfinishedOne) {

@@ -17,6 +17,16 @@ Consumption WriteOf(uint64_t key, uint64_t provisioned = 0) {
   return {"orders", "", true, 2, Concat(key), provisioned};
 }
 
+TEST(HotKeys, AreNotShownToTheNextVolumeOfTheName) {
+  HotKeys hot;
+  hot.NoteTimeline("shop", TimelineId(1));
+  hot.Count("shop", WriteOf(7), Instant());
+  hot.NoteTimeline("shop", TimelineId(1));
+  EXPECT_EQ(hot.Top("shop", "", 10, Instant()).size(), 1U);
+  hot.NoteTimeline("shop", TimelineId(2));
+  EXPECT_TRUE(hot.Top("shop", "", 10, Instant()).empty());
+}
+
 TEST(HotKeys, NamesTheTenHottestWhenOnePercentOfTheKeysGetHalfOfTheRequests) {
   Prng prng(1);
   HotKeys hot;
