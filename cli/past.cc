@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/target.h"
@@ -30,6 +31,15 @@ absl::Status OutOfRange(control::VolumeView& view, const std::string& why) {
   return absl::OutOfRangeError(absl::StrCat(why, "; ", RangeText(view)));
 }
 
+absl::Status OnBranch(control::VolumeView& view, const std::string& place, uint64_t lsn) {
+  const v1::VolumeState& state = view.state();
+  return OutOfRange(
+      view,
+      absl::StrCat(place, " is on the branch that epoch ", BranchWith(state, lsn)->left_by(),
+                   " left; clone it to read it: ",
+                   control::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
+}
+
 absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
   if (lsn > view.state().vdl()) {
     if (const auto newest = view.ConfirmNewest(); !newest.ok()) return newest.status();
@@ -40,13 +50,7 @@ absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
   if (branch == nullptr && !Holds(state.history().steps(), state.vdl(), lsn)) {
     return OutOfRange(view, absl::StrCat(place, " is not on any branch of its history"));
   }
-  if (branch != nullptr && of == PastOf::kHead) {
-    return OutOfRange(
-        view,
-        absl::StrCat(place, " is on the branch that epoch ", branch->left_by(),
-                     " left; clone it to read it: ",
-                     control::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
-  }
+  if (branch != nullptr && of == PastOf::kHead) return OnBranch(view, place, lsn);
   if (lsn < state.history().retained_from()) {
     return OutOfRange(view, absl::StrCat(place, " is older than what is retained"));
   }
@@ -59,6 +63,16 @@ absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t l
   v1::Target target;
   target.set_lsn(lsn);
   return view.Locate(target);
+}
+
+absl::StatusOr<v1::LocateAnswer> LocateTarget(control::VolumeView& view, const v1::Target& target,
+                                              const std::string& text) {
+  auto found = view.Locate(target);
+  // Whenever a backtrack was made, it was before now.
+  if (!absl::IsFailedPrecondition(found.status()) || !absl::EqualsIgnoreCase(text, "now"))
+    return found;
+  const auto newest = view.ConfirmNewest();
+  return newest.ok() ? LocateLsn(view, newest->value()) : newest.status();
 }
 
 int64_t NowMicros() {
@@ -115,13 +129,17 @@ absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
     if (absl::Status status = CheckLsn(view, target.lsn(), of); !status.ok()) return status;
     if (BranchWith(view.state(), target.lsn()) != nullptr) return absl::OkStatus();
   }
-  const auto found = view.Locate(target);
+  const auto found = LocateTarget(view, target, text);
   if (!found.ok()) return found.status();
   if (!found->has_before()) {
     return OutOfRange(view, absl::StrCat("no commit is known at or before ", text));
   }
   if (found->before().lsn() < view.state().history().retained_from()) {
     return OutOfRange(view, absl::StrCat(text, " is older than what is retained"));
+  }
+  const uint64_t lsn = found->before().lsn();
+  if (of == PastOf::kHead && BranchWith(view.state(), lsn) != nullptr) {
+    return OnBranch(view, absl::StrCat("the state at ", text, ", LSN ", Thousands(lsn), ","), lsn);
   }
   return absl::OkStatus();
 }
@@ -172,7 +190,7 @@ absl::StatusOr<uint64_t> ReadPointOf(control::VolumeView& view, const std::strin
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(view, *target, text, PastOf::kHead);
   if (!possible.ok()) return possible;
-  const auto found = view.Locate(*target);
+  const auto found = LocateTarget(view, *target, text);
   if (!found.ok()) return found.status();
   return found->before().lsn();
 }

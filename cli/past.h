@@ -36,13 +36,17 @@ const v1::HistoryBranch* BranchWith(const v1::VolumeState& state, uint64_t lsn);
 // (...)".
 std::string RangeText(control::VolumeView& view);
 
-// The read point that a target means, as the user wrote it: the last visible commit at or before
-// it. CheckTarget's errors.
+// The read point that a target means, as the user wrote it: the commit that was visible then, if
+// it still is. CheckTarget's errors.
 absl::StatusOr<uint64_t> ReadPointOf(control::VolumeView& view, const std::string& text);
 
 // The first commit that the volume can go back to; without an LSN if it has none, or nobody can
 // tell now.
 v1::Commit OldestCommit(control::VolumeView& view);
+
+// The commits around a target that the user wrote as `text`, on the history that has it.
+absl::StatusOr<v1::LocateAnswer> LocateTarget(control::VolumeView& view, const v1::Target& target,
+                                              const std::string& text);
 
 // The commits around an LSN of the visible history.
 absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t lsn);

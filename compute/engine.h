@@ -96,6 +96,8 @@ struct OpenOptions {
   // With `read_only`. By default the handle has every commit that was acknowledged before it was
   // opened. If the writer died and no write quorum can confirm its last commit, Open is UNAVAILABLE.
   Freshness freshness = Freshness::kConfirmed;
+  // With `backtrack`: how far the writers' clocks are ahead of this machine's.
+  Duration clock_offset = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -237,10 +239,12 @@ class Volume {
   // which can lapse (docs/internals/forks.md).
   virtual std::shared_ptr<const ReadView> PinReadPoint() = 0;
   // Any retained position of the history instead (docs/internals/forks.md): time travel. OUT_OF_RANGE if it is
-  // none. A view ends, for reads, when a backtrack goes below it: OUT_OF_RANGE then.
+  // none. A view ends, for reads, when a backtrack goes below it: OUT_OF_RANGE then. Pages agree with
+  // each other only at a commit, so pass an LSN from Commit or Locate.
   virtual absl::StatusOr<std::shared_ptr<const ReadView>> PinReadPointAt(Lsn read_point) = 0;
-  // The commits around a target: what a backtrack would do, and which read point a time means.
-  // RETRY if no segment of some PG answers in time.
+  // The commits around a target: what a backtrack would do, and which read point a time means. A time
+  // means what was visible then, which may now be on a branch (backtrack/time_lookup.h has the errors).
+  // It needs no write quorum. RETRY if no segment of some PG answers in time.
   virtual absl::StatusOr<backtrack::CommitsAround> Locate(const backtrack::ForkTarget& target) = 0;
   // Makes everything after the target invisible: the last commit at or before it is the newest one
   // from now on. What is left behind can be returned to while it is retained. Commits that wait and
@@ -248,7 +252,9 @@ class Volume {
   virtual absl::StatusOr<Backtracked> Backtrack(const backtrack::ForkTarget& target) = 0;
   // Durable at a write quorum when it returns.
   virtual absl::Status SetRetention(const quorum::Retention& retention) = 0;
-  // Likewise. REQUIRES: cluster level 2; `state` names no commit that is not durable.
+  // This writer expires no history for so long, whatever the retention is.
+  virtual void PauseExpiry(Duration /*length*/) {}
+  // As SetRetention. REQUIRES: cluster level 2; `state` names no commit that is not durable.
   virtual absl::Status SetReplication(const quorum::ReplicationState& /*state*/) {
     return absl::UnimplementedError("this volume has no replication state");
   }
@@ -333,6 +339,7 @@ struct VolumeEntry {
   quorum::Membership first_pg;
   quorum::ReplicationState replication = {};  // at first, as `retention`
   VolumePolicy policy = {};
+  std::map<uint32_t, CommitTime> backtrack_times = {};  // backtrack::BacktrackTimes
 
   VolumeId id() const { return policy.id == VolumeId() ? VolumeId(timeline.value()) : policy.id; }
 

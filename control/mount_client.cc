@@ -85,6 +85,13 @@ absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
   return MountCall{cluster, mount, timeout}.Run(&v1::MountService::Stub::Flush, v1::MountRequest());
 }
 
+absl::Status PauseMountExpiry(const Connections& cluster, const proto::Caller& mount,
+                              Millis timeout) {
+  return MountCall{cluster, mount, timeout}
+      .Run(&v1::MountService::Stub::PauseExpiry, v1::MountRequest())
+      .status();
+}
+
 absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
                                const quorum::Retention& retention, Millis timeout) {
   v1::MountRetentionRequest request;

@@ -31,6 +31,8 @@ absl::StatusOr<v1::RecentCommitsAnswer> RecentMountCommits(const Connections& cl
                                                            Millis timeout);
 absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
                                                   const proto::Caller& mount, Millis timeout);
+absl::Status PauseMountExpiry(const Connections& cluster, const proto::Caller& mount,
+                              Millis timeout);
 absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
                                const quorum::Retention& retention, Millis timeout);
 

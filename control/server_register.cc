@@ -46,6 +46,7 @@ void EncodeShardSpec(const ShardSpec& spec, v1::ServerValue::Shard& wire) {
   wire.set_bus_port(spec.bus_port);
   for (const uint64_t lsn : spec.backtrack_to) wire.add_backtrack_to(lsn);
   for (const uint64_t lsn : spec.clone_at) wire.add_clone_at(lsn);
+  wire.set_restored_at(spec.restored_at);
 }
 
 ShardSpec DecodeShardSpec(const v1::ServerValue::Shard& wire) {
@@ -55,7 +56,8 @@ ShardSpec DecodeShardSpec(const v1::ServerValue::Shard& wire) {
           .count = wire.count(),
           .bus_port = wire.bus_port(),
           .backtrack_to = {wire.backtrack_to().begin(), wire.backtrack_to().end()},
-          .clone_at = {wire.clone_at().begin(), wire.clone_at().end()}};
+          .clone_at = {wire.clone_at().begin(), wire.clone_at().end()},
+          .restored_at = wire.restored_at()};
 }
 
 std::string EncodeServerSpec(const ServerSpec& spec) {

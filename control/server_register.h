@@ -62,6 +62,7 @@ struct ShardSpec {
   // The first shard records an unfinished operation here, with an LSN for each shard.
   std::vector<uint64_t> backtrack_to = {};
   std::vector<uint64_t> clone_at = {};
+  std::string restored_at = {};  // the time or snapshot of the group's restore, which a retry keeps
 
   bool operator==(const ShardSpec&) const = default;
   bool exists() const { return count > 0; }

@@ -12,8 +12,10 @@
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/mount_flush.h"
+#include "control/node_clocks.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -49,9 +51,11 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const 
                                                   const v1::Target& target) {
   auto engine = cluster.ConnectEngine();
   if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(const int64_t offset_us, ClockOffsetUs(cluster));
   const auto began = std::chrono::steady_clock::now();
   compute::OpenOptions options;
   options.backtrack = TargetOf(target);
+  options.clock_offset = Duration::Micros(offset_us);
   const auto opened = (*engine)->Open(volume, options);
   if (!opened.ok()) return opened.status();
   v1::BacktrackAnswer answer;
@@ -67,13 +71,17 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const 
   return answer;
 }
 
+absl::StatusOr<std::vector<MountReport>> MountsOfVolume(const Cluster& cluster,
+                                                        const std::string& volume, Millis timeout) {
+  ASSIGN_OR_RETURN(std::vector<proto::Caller> callers, ListCallers(cluster, timeout));
+  std::erase_if(callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
+  return DescribeMounts(cluster, callers, timeout);
+}
+
 absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
                         const quorum::Retention& retention, bool may_be_mounted) {
   constexpr Millis kFindMount{2'000};
-  auto callers = ListCallers(cluster, kFindMount);
-  if (!callers.ok()) return callers.status();
-  std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
-  const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMount);
+  ASSIGN_OR_RETURN(const auto mounts, MountsOfVolume(cluster, volume, kFindMount));
   if (const MountReport* writer = WritingMount(mounts, volume)) {
     return SetMountRetention(cluster, writer->caller, retention, kRetain);
   }
@@ -110,6 +118,13 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(const Cluster& cluster, const std:
   *request.mutable_target() = target;
   AdminClient client(cluster);
   return client.Backtrack(request, kBacktrack);
+}
+
+absl::Status PauseExpiry(const Cluster& cluster, const std::string& volume) {
+  constexpr Millis kPause{1'000};  // an unreachable host costs all of it
+  ASSIGN_OR_RETURN(const auto mounts, MountsOfVolume(cluster, volume, kPause));
+  const MountReport* writer = WritingMount(mounts, volume);
+  return writer == nullptr ? absl::OkStatus() : PauseMountExpiry(cluster, writer->caller, kPause);
 }
 
 absl::Status SetRetention(const Cluster& cluster, const std::string& volume,

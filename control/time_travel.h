@@ -20,6 +20,10 @@ namespace hexad::control {
 absl::StatusOr<v1::BacktrackAnswer> Backtrack(const Cluster& cluster, const std::string& volume,
                                               const v1::Target& target);
 
+// Call it before stopping the volume's server for a backtrack: the stop takes time and writes log, which
+// could push the target out of the retention window. OK if no mount writes.
+absl::Status PauseExpiry(const Cluster& cluster, const std::string& volume);
+
 // How long the volume can go back from now on. By whom Backtrack does it.
 // Goes through the volume's mount if it has one. With `may_be_mounted` it never opens the volume itself.
 absl::Status SetRetention(const Cluster& cluster, const std::string& volume,

@@ -44,6 +44,7 @@ void ShardSpecFields(control::JsonValue json, control::ShardSpec& spec) {
   json.Field("bus_port", spec.bus_port);
   json.OmittedIfEmpty("backtrack_to", spec.backtrack_to, control::ListOf(control::Unsigned()));
   json.OmittedIfEmpty("clone_at", spec.clone_at, control::ListOf(control::Unsigned()));
+  json.OmittedIf(spec.restored_at.empty(), "restored_at", spec.restored_at);
 }
 
 void SavedServerFields(control::JsonValue json, SavedServer& server) {

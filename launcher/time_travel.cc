@@ -52,6 +52,14 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
                          {std::string(announced.message()), "", control::Command({"status"})});
 }
 
+void PauseExpiry(Launcher& launcher, const std::string& volume) {
+  const absl::Status paused = control::PauseExpiry(launcher.cluster(), volume);
+  if (paused.ok()) return;
+  launcher.options().say(
+      absl::StrCat("the history of ", volume,
+                   " continues to expire while its server stops: ", control::StoryOf(paused).what));
+}
+
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
   const auto server = FindServerSpec(launcher, volume);

@@ -13,6 +13,8 @@ namespace hexad::launcher {
 // Backtrack refuses a mounted volume.
 absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
                                               const v1::Target& target);
+// control::PauseExpiry. A failure is only reported, because the backtrack may be what repairs the server.
+void PauseExpiry(Launcher& launcher, const std::string& volume);
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention);
 

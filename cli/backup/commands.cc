@@ -171,6 +171,8 @@ void AddRestore(CLI::App& app, Session& session) {
       .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
       .Option("--series", "ID", &O::series, "The series to use, if several cover the target")
       .Shards()
+      .Flag("--each-newest", &O::each_newest,
+            "With --shards: give each shard its own newest commit, which can lose moving keys")
       .Flag("--dry-run", &O::dry_run, "Show the series, the time and the size; needs no cluster");
 }
 

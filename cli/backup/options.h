@@ -34,6 +34,7 @@ struct BackupOptions {
   std::optional<bool> refreshes;
   int shards = 0;
   std::optional<Lsn> snapshot_lsn;  // default: the newest commit
+  bool each_newest = false;
   bool quick = false;
   bool dry_run = false;
   bool force = false;

@@ -84,16 +84,22 @@ std::string WarnOfLaterLog(const OpenedArchive& archive, const RestorePoint& poi
                       ArchiveCommand({"backup", "verify", options.location.url}, options));
 }
 
+absl::StatusOr<RestorePoint> PlanAndWarn(const Session& session, OpenedArchive& archive,
+                                         const backup::Target& target,
+                                         const BackupOptions& options) {
+  const auto cluster = OpenBackupCluster(session);  // there may be none
+  auto point = PlanRestore(cluster.ok() ? &*cluster : nullptr, archive, target, options);
+  if (!point.ok()) return point;
+  const std::string warning = WarnOfLaterLog(archive, *point, options);
+  if (!warning.empty()) std::cerr << "warning: " << warning << "\n";
+  return point;
+}
+
 absl::Status RunDryRun(const Session& session, const NamedArchive& named,
                        const backup::Target& target, const BackupOptions& options) {
-  auto archive = ReadArchive(named, options, Listed::kQuickly);
-  if (!archive.ok()) return archive.status();
-  const auto cluster = OpenBackupCluster(session);  // there may be none
-  const auto point = PlanRestore(cluster.ok() ? &*cluster : nullptr, *archive, target, options);
-  if (!point.ok()) return point.status();
-  const std::string warning = WarnOfLaterLog(*archive, *point, options);
-  if (!warning.empty()) std::cerr << "warning: " << warning << "\n";
-  PrintPlan(session, *point, /*dry_run=*/true);
+  ASSIGN_OR_RETURN(OpenedArchive archive, ReadArchive(named, options, Listed::kQuickly));
+  ASSIGN_OR_RETURN(const RestorePoint point, PlanAndWarn(session, archive, target, options));
+  PrintPlan(session, point, /*dry_run=*/true);
   session.Say("To check that its objects exist: " +
               ArchiveCommand({"backup", "verify", options.location.url, "--quick"}, options));
   return absl::OkStatus();
@@ -222,6 +228,15 @@ class RestoreCommandRun {
 };
 
 }  // namespace
+
+absl::StatusOr<backup::Catalog> CheckRestore(const Session& session, const BackupOptions& options) {
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.volume));
+  ASSIGN_OR_RETURN(const backup::Target target, ParseRestoreTarget(options.at));
+  ASSIGN_OR_RETURN(const NamedArchive named, ResolveArchive(options.TypedLocation()));
+  ASSIGN_OR_RETURN(OpenedArchive archive, ReadArchive(named, options, Listed::kQuickly));
+  ASSIGN_OR_RETURN(const RestorePoint point, PlanAndWarn(session, archive, target, options));
+  return std::move(point.series->catalog);
+}
 
 absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;

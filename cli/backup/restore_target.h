@@ -28,6 +28,10 @@ struct RestorePoint {
 absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const backup::Target& target,
                                               const BackupOptions& options);
 
+// Plans the restore and changes nothing. Returns the series that it would use, and prints the warnings
+// about that series. Defined in restore.cc.
+absl::StatusOr<backup::Catalog> CheckRestore(const Session& session, const BackupOptions& options);
+
 // Of the newest log after `time` that cannot be restored, in any series.
 std::optional<CommitTime> FindUnrestorableLog(const OpenedArchive& archive, CommitTime time);
 

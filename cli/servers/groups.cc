@@ -139,7 +139,7 @@ absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
     }
     found.push_back(at->lsn());
     if (is_list) continue;
-    ASSIGN_OR_RETURN(const v1::LocateAnswer commits, view.Locate(*at));
+    ASSIGN_OR_RETURN(const v1::LocateAnswer commits, LocateTarget(view, *at, text));
     found.back() = commits.before().lsn();
   }
   return found;

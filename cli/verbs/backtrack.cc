@@ -62,14 +62,13 @@ void PrintReturn(const Session& session, const BacktrackOptions& options, uint64
 absl::Status RunDry(const Session& session, control::VolumeView& view,
                     const BacktrackOptions& options, const v1::Target& target) {
   const v1::VolumeState& state = view.state();
-  const auto* branch = target.has_lsn() ? BranchWith(state, target.lsn()) : nullptr;
-  if (branch != nullptr) {
-    PrintReturn(session, options, target.lsn(), state, *branch);
-    return absl::OkStatus();
-  }
   const auto found = view.Locate(target);
   if (!found.ok()) return CannotGoBack(options, found.status());
   const v1::Commit& before = found->before();
+  if (const auto* branch = BranchWith(state, before.lsn())) {
+    PrintReturn(session, options, before.lsn(), state, *branch);
+    return absl::OkStatus();
+  }
   if (session.json) {
     nlohmann::ordered_json json{{"volume", options.volume},
                                 {"dry_run", true},

@@ -110,17 +110,18 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
     return absl::OkStatus();
   }
   if (!request.has_target()) RETURN_IF_ERROR(parent->ConfirmNewest().status());
-  absl::StatusOr<uint64_t> lsn = parent->state().vdl();
+  uint64_t lsn = parent->state().vdl();
   if (request.has_target()) {
-    lsn = request.target().has_lsn() ? request.target().lsn() : ReadPointOf(*parent, options.at);
+    const auto found = parent->Locate(request.target());
+    if (!found.ok()) return CannotClone(options, found.status());
+    lsn = found->before().lsn();
   }
-  if (!lsn.ok()) return CannotClone(options, lsn.status());
   session.Say(absl::StrCat("would clone volume ", options.volume, " as ", options.name, " at LSN ",
-                           Thousands(*lsn), ", and copy no data"));
+                           Thousands(lsn), ", and copy no data"));
   if (session.json) {
     session.Print({{"name", options.name},
                    {"parent", options.volume},
-                   {"forked_at", *lsn},
+                   {"forked_at", lsn},
                    {"dry_run", true}});
   }
   return absl::OkStatus();

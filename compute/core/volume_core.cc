@@ -108,6 +108,13 @@ void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& 
   }
   if (refused != nullptr && writer_ == nullptr) LearnFrom(*refused, now, out);
   const auto* found = std::get_if<quorum::CommitFound>(&answered.answer);
+  if (found != nullptr && search_.has_value()) {
+    search_->Take(*found);
+    if (const auto around = search_->Result()) {
+      search_.reset();
+      out.emplace_back(Located{*around});
+    }
+  }
   if (found == nullptr || opening_ != nullptr) {
     FeedEither(answered, now, out);
     const bool is_unknown =
@@ -116,13 +123,6 @@ void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& 
       Fence(absl::StrCat(Where(), " was dropped, or a write quorum of its disks was lost"), out);
     }
     return;
-  }
-  if (search_.has_value()) {
-    search_->Take(*found);
-    if (const auto around = search_->Result()) {
-      search_.reset();
-      out.emplace_back(Located{*around});
-    }
   }
   if (!going_back_.has_value()) return;
   going_back_->lookup.Take(*found);
@@ -198,8 +198,16 @@ void VolumeCore::GrowOn(Instant now, Effects& out) {
 }
 
 void VolumeCore::On(const Locate& locate, Instant, Effects& out) {
-  INVARIANT(phase_ == Phase::kWriting || (phase_ == Phase::kReadOnly && opening_ == nullptr));
-  search_.emplace(LookUp(locate.target, std::nullopt));
+  INVARIANT(can_locate());
+  const quorum::PgPath& known = pg_paths_.front();
+  // An LSN that no history has is looked up along the head.
+  auto branch = backtrack::BranchOf(known, vdl_, locate.target, "").value_or(std::nullopt);
+  if (locate.left_by.has_value()) {
+    const quorum::Branch* left = quorum::BranchLeftBy(known, *locate.left_by);
+    INVARIANT(left != nullptr);
+    branch = static_cast<size_t>(left - known.branches.items().data());
+  }
+  search_.emplace(LookUp(locate.target, branch));
   for (const auto& [node, incarnation] : connected_) AskFor(*search_, node, out);
 }
 
@@ -324,7 +332,7 @@ void VolumeCore::PinsMoved(Instant now, Effects& out) {
 // Nothing expires while a PG lacks members: `hexad recover` may need an older commit.
 Instant VolumeCore::ExpiryDeadline() const {
   if (phase_ != Phase::kWriting || going_back() || quorums_.LacksMembers()) return Instant::Never();
-  return expiry_.Deadline(manifest_.retained_from);
+  return std::max(expiry_.Deadline(manifest_.retained_from), expiry_paused_until_);
 }
 
 Instant VolumeCore::NextDeadline(Instant now) const {
@@ -405,8 +413,9 @@ void VolumeCore::Got(quorum::VdlMoved& moved, Instant now, Effects& out) {
 
 void VolumeCore::RetainMore(Instant now, Effects& out) {
   if (retaining_ || growing_) return;
-  const auto retain = marks_.Due(vdl_, clock_.Steady(now));
+  auto retain = marks_.Due(vdl_, clock_.Steady(now));
   if (!retain.has_value()) return;
+  if (now < expiry_paused_until_) retain->from = Lsn::None();
   retaining_ = true;
   Feed(*retain, now, out);
 }

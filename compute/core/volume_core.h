@@ -79,11 +79,11 @@ struct Backtrack {
   backtrack::ForkTarget target;
 };
 
-// Which commits lie around the target, on this epoch's history? Answered by Located; an earlier
-// question that is still open is dropped. REQUIRES: [writing], or [read-only] and not asking how
-// far the volume is.
+// Which commits lie around the target? See backtrack::PastSource. Answered by Located; an earlier
+// question that is still open is dropped. REQUIRES: can_locate(); the history has that branch.
 struct Locate {
   backtrack::ForkTarget target;
+  std::optional<EpochId> left_by = std::nullopt;
 };
 
 // How much is kept from now on. REQUIRES: [writing].
@@ -215,6 +215,7 @@ class VolumeCore {
   void CheckInvariants() const;
 
   void FenceAtAGap() { fences_at_a_gap_ = true; }  // gapless.h
+  void PauseExpiryUntil(Instant until) { expiry_paused_until_ = until; }
 
   // It is durable, and was not left by a backtrack or an opening since.
   bool IsDurable(Lsn lsn) const {
@@ -258,6 +259,11 @@ class VolumeCore {
   uint64_t tenure() const { return tenure_; }
   // Nothing can be read for a moment, between two epochs of ours.
   bool between_epochs() const { return writer_ == nullptr && read_only_complete_to_.empty(); }
+  // It has a history to look along, with or without a write quorum.
+  bool can_locate() const {
+    return phase_ == Phase::kWriting || phase_ == Phase::kReadOnly ||
+           (phase_ == Phase::kSucceeding && !between_epochs());
+  }
   // Where the PG's chain ends at or below `read_point`, or higher (VolumeWriter::CompleteTo).
   Lsn CompleteTo(size_t pg_index, Lsn read_point) const;
   // Is that a point of this epoch's history? Not after a backtrack below it.
@@ -389,6 +395,7 @@ class VolumeCore {
   backtrack::ReadHolder holder_{options_.seed, options_.reader_name, options_.hold_ttl};
   RetentionMarks marks_;
   quorum::IdleExpiry expiry_{options_.mark_every, options_.min_outage};
+  Instant expiry_paused_until_;  // until then, only a new retention raises R
   CommitClock clock_;
   bool retaining_ = false;  // a Retain is on its way
   struct Submitting {

@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "backtrack/live_writer.h"
+#include "backtrack/time_lookup.h"
+#include "compute/core/user_error.h"
 #include "compute/host/cache_options.h"
 #include "compute/host/clone_run.h"
 #include "compute/host/lease_return.h"
@@ -65,6 +67,20 @@ absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
 absl::Status RecordSnapshotUse(RegisterClient& registers, const VolumeEntry& entry) {
   const absl::Status recorded = RecordUse(registers, entry);
   return absl::IsNotFound(recorded) ? recorded : absl::OkStatus();
+}
+
+// Where to fork a volume that this process need not have open.
+absl::StatusOr<backtrack::ForkTarget> ForkTargetAt(Cluster& cluster, const VolumeEntry& entry,
+                                                   CommitTime time) {
+  OpenOptions options;
+  options.read_only = true;
+  ASSIGN_OR_RETURN(const std::shared_ptr<Volume> snapshot, cluster.Open(entry.name, options));
+  if (snapshot->Status().manifest.timeline != entry.timeline) {
+    return MakeUserError(UserError::kRetry,
+                         absl::StrCat("volume ", entry.name, " was replaced meanwhile"));
+  }
+  ASSIGN_OR_RETURN(const backtrack::CommitsAround then, snapshot->Locate(time));
+  return backtrack::ForkTargetOf(then, time, snapshot->vdl());
 }
 
 }  // namespace
@@ -178,6 +194,10 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   backtrack::CloneOptions options;
   options.parent = parent->NamedManifest();
   options.at = spec.at;
+  if (const auto* time = std::get_if<CommitTime>(&spec.at)) {
+    ASSIGN_OR_RETURN(const backtrack::ForkTarget fork, ForkTargetAt(*this, *parent, *time));
+    std::visit([&options](const auto& at) { options.at = at; }, fork);
+  }
   options.timeline = TimelineId(RandomNumber());
   options.name = spec.name;
   options.at_least = spec.at_least;
@@ -199,6 +219,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
                   .id = spec.id,
                   .parent_id = parent->id()};
   entry.policy.id = entry.id();
+  entry.backtrack_times.clear();
   absl::Status refused;
   const absl::Status named = ChangeName(spec.name, [&](const std::string& now) {
     auto value = RegisterClone(now, *before, entry);
@@ -362,6 +383,10 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (!may.ok()) return may;
   nodes_->directory->Refresh();
   OpenOptions cached = options;
+  if (const auto* time =
+          options.backtrack ? std::get_if<CommitTime>(&*options.backtrack) : nullptr) {
+    ASSIGN_OR_RETURN(cached.backtrack, ForkTargetAt(*this, *entry, *time));
+  }
   if (cache_.has_value() && (!options.read_only || options.follow))
     ApplyCacheSettings(*cache_, cached);
   auto host = std::make_shared<VolumeHost>(nodes_, *entry, cached);

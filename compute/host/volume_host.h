@@ -42,6 +42,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
 
   absl::StatusOr<backtrack::CommitsAround> Locate(const backtrack::ForkTarget& target) override;
   absl::StatusOr<Backtracked> Backtrack(const backtrack::ForkTarget& target) override;
+  void PauseExpiry(Duration length) override;
   uint32_t page_size() const override { return entry_.page_size; }
   VolumeStatus Status() const override;
   VolumeStatistics Statistics() const override;
@@ -54,6 +55,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
 
  private:
   class Turn;
+  class Past;
 
   bool Visit(Visitor visitor) override;
   bool Look(absl::FunctionRef<void(const PagedVolume&)> looker) const override;
@@ -62,6 +64,10 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   std::weak_ptr<VolumeHost> Weak();
   void StartPageCalls();
   void StartCacheFile();
+  // One lookup (backtrack::PastSource). RETRY unless the history is still that of `epoch`.
+  absl::StatusOr<backtrack::CommitsAround> FindCommits(const compute::Locate& question,
+                                                       std::optional<EpochId> epoch);
+  void RecordBacktrack();
   void LetLastVdlBeTold();
   void ReleaseReadHold();
   void OnDeadline(Instant armed);

@@ -4,11 +4,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/cache/cache_file.h"
+#include "compute/host/backtrack_times.h"
 #include "compute/host/volume_host.h"
 #include "compute/host/volume_turn.h"
 #include "compute/io/grpc_node_calls.h"
 #include "compute/repair/catalog.h"
 #include "process/baton.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -35,7 +37,32 @@ absl::Status CheckNameUnprotected(const std::shared_ptr<const ClusterNodes>& nod
   return wire.ok() ? CheckUnprotected(PolicyOf(*wire), name) : wire.status();
 }
 
+backtrack::KnownPast PastOf(const VolumeStatus& status) {
+  return {status.history.value_or(quorum::PgPath()), status.manifest.retained_from, status.name};
+}
+
 }  // namespace
+
+class VolumeHost::Past final : public backtrack::PastSource {
+ public:
+  explicit Past(VolumeHost& host) : host_(host), known_(PastOf(host.Status())) {}
+
+  const backtrack::KnownPast& known() const { return known_; }
+  absl::StatusOr<backtrack::CommitsAround> FindCommits(const backtrack::ForkTarget& target,
+                                                       std::optional<EpochId> left_by) override {
+    const quorum::Path& head = known_.history.path;
+    return host_.FindCommits({target, left_by}, head.empty() ? EpochId::Root() : head.epoch());
+  }
+  absl::StatusOr<backtrack::BacktrackTimes> ReadBacktrackTimes() override {
+    process::PassBaton();
+    RegisterClient registers(std::make_shared<GrpcNodeCalls>(host_.nodes_));
+    return compute::ReadBacktrackTimes(registers, known_);
+  }
+
+ private:
+  VolumeHost& host_;
+  const backtrack::KnownPast known_;
+};
 
 absl::Status VolumeHost::Open() {
   OpenVolume open{OpenMode::kOperator, options_.backtrack};
@@ -66,26 +93,34 @@ absl::Status VolumeHost::Open() {
                            " ms: ", volume_.core().DescribeOpening(), misrouted)));
   }
   if (!status.ok()) Close();
+  if (status.ok() && options_.backtrack.has_value() && !options_.read_only) RecordBacktrack();
   return status;
 }
 
 absl::StatusOr<backtrack::CommitsAround> VolumeHost::Locate(const backtrack::ForkTarget& target) {
+  const auto* time = std::get_if<CommitTime>(&target);
+  if (time == nullptr) return FindCommits({target}, std::nullopt);
+  Past past(*this);
+  return backtrack::ResolveTime(past.known(), *time, past);
+}
+
+absl::StatusOr<backtrack::CommitsAround> VolumeHost::FindCommits(const compute::Locate& question,
+                                                                 std::optional<EpochId> epoch) {
   const process::PatientLock one_at_a_time(locating_);
   const auto wait = std::make_shared<LocateWait>();
   wait->event = nodes_->port->NewEvent();
   {
     Turn turn(*this);
-    const bool snapshot =
-        options_.read_only && volume_.core().phase() == VolumeCore::Phase::kReadOnly;
-    const absl::Status status = snapshot ? absl::OkStatus() : volume_.WhyNoCommit(turn.now());
-    if (!status.ok()) return status;
-    if (snapshot ? volume_.core().opening() != nullptr
-                 : volume_.core().phase() != VolumeCore::Phase::kWriting) {
-      return MakeUserError(UserError::kRetry,
-                           absl::StrCat(volume_.core().Where(), " is changing its epoch"));
+    const VolumeCore& core = volume_.core();
+    if (volume_.closed() || core.phase() == VolumeCore::Phase::kFenced)
+      return volume_.WhyNoCommit(turn.now());
+    const auto& left_by = question.left_by;
+    if (!core.can_locate() || (epoch.has_value() && core.history()->path.epoch() != *epoch) ||
+        (left_by.has_value() && quorum::BranchLeftBy(*core.history(), *left_by) == nullptr)) {
+      return MakeUserError(UserError::kRetry, absl::StrCat(core.Where(), " is changing its epoch"));
     }
     locate_wait_ = wait;
-    turn.Step(hexad::compute::Locate{target});
+    turn.Step(question);
   }
   if (wait->event->WaitUntil(nodes_->port->Now() + kLocateTimeout)) return wait->around;
   const absl::MutexLock lock(&mutex_);
@@ -99,6 +134,11 @@ absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& t
   if (options_.claim.role == quorum::VolumeRole::kPrimary) {  // a mirror follows its source
     if (auto may = CheckNameUnprotected(nodes_, entry_.name); !may.ok()) return may;
   }
+  backtrack::ForkTarget fork = target;
+  if (const auto* time = std::get_if<CommitTime>(&target)) {
+    ASSIGN_OR_RETURN(const backtrack::CommitsAround then, Locate(target));
+    fork = backtrack::ForkTargetOf(then, *time, vdl());
+  }
   const auto wait = std::make_shared<BacktrackWait>();
   wait->event = nodes_->port->NewEvent();
   {
@@ -109,7 +149,7 @@ absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& t
                            absl::StrCat(volume_.core().Where(), " is changing its epoch already"));
     }
     backtrack_wait_ = wait;
-    turn.Step(hexad::compute::Backtrack{target});
+    turn.Step(hexad::compute::Backtrack{fork});
   }
   if (!wait->event->WaitUntil(nodes_->port->Now() + kBacktrackTimeout)) {
     return MakeUserError(
@@ -118,7 +158,24 @@ absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& t
                      kBacktrackTimeout.millis(), " ms; its status tells whether ", "it went back"));
   }
   if (!wait->ended.status.ok()) return wait->ended.status;
+  RecordBacktrack();
   return Backtracked{wait->ended.forked_at, wait->ended.first_left, wait->ended.newest_left};
+}
+
+void VolumeHost::PauseExpiry(Duration length) {
+  const Turn turn(*this);
+  volume_.pages().core().PauseExpiryUntil(turn.now() + length);
+}
+
+void VolumeHost::RecordBacktrack() {
+  const VolumeStatus status = Status();
+  const backtrack::KnownPast past = PastOf(status);
+  // A backtrack to the newest commit changes nothing, and leaves no branch.
+  if (quorum::BranchLeftBy(past.history, status.epoch) == nullptr) return;
+  const CommitTime time(WallClock().value() + options_.clock_offset.micros());
+  RegisterClient registers(std::make_shared<GrpcNodeCalls>(nodes_));
+  // The backtrack has happened. Without its time, a lookup that needs it is refused, and says why.
+  RecordBacktrackTime(registers, past, time).IgnoreError();
 }
 
 // Without it, a reader would need a write quorum to confirm the last commits, and they would not

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/core/user_error.h"
+#include "compute/host/backtrack_times.h"
 #include "proto/node.pb.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
@@ -24,6 +25,7 @@ absl::StatusOr<std::optional<VolumeEntry>> DecodeName(const std::string& name,
   entry.first_pg.pg = PgId(wire->first_pg());
   entry.first_pg.write = wire->write();
   entry.policy = PolicyOf(*wire);
+  entry.backtrack_times = BacktrackTimesIn(*wire);
   const auto roster = proto::RosterFromWire(wire->members());
   if (!roster.ok()) return roster.status();
   for (const quorum::RosterNode& node : *roster) {

@@ -2,7 +2,7 @@
 // (docs/internals/forks.md, "Taking a name away"). Pure: the register itself is compute/io/register_client.h.
 //
 //   free --RegisterVolume, RegisterClone--> a volume's --FreeName--> free
-//   a volume's --ChangePolicy--> the same volume's
+//   a volume's --ChangePolicy, RecordBacktrackTime--> the same volume's
 //   free --TakeNameFrom--> free, but no more as it was
 //
 // A name that is free again is never free in the same way: each time it says with a new random

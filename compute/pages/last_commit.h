@@ -7,10 +7,12 @@
 
 namespace hexad::compute {
 
-// Asks the segments, and fails as PinReadPointAt and Locate do. So a writer needs its quorum.
+// Asks the segments unless it is the VDL, and fails as PinReadPointAt and Locate do.
 inline absl::StatusOr<Lsn> LastCommitUpTo(Volume& volume, Lsn lsn) {
+  if (lsn == Volume::kNewest) return absl::OutOfRangeError("that read point lies above every VDL");
   const auto retained = volume.PinReadPointAt(lsn);
   if (!retained.ok()) return retained.status();
+  if (lsn == volume.vdl() && !lsn.IsNone()) return lsn;
   const auto around = volume.Locate(lsn);
   if (!around.ok()) return around.status();
   if (around->before.has_value()) return around->before->lsn;

@@ -7,6 +7,7 @@
 #include "compute/core/user_error.h"
 #include "compute/host/volume_state.h"
 #include "compute/io/clocks.h"
+#include "compute/pages/last_commit.h"
 #include "proto/release.h"
 #include "proto/status.h"
 
@@ -97,6 +98,17 @@ grpc::Status ComputeService::WritePages(grpc::ServerContext*, const v1::WritePag
   return proto::ToGrpc(durable);
 }
 
+absl::StatusOr<Lsn> ComputeService::CommitUpTo(Volume& volume, const std::string& name, Lsn lsn) {
+  {
+    const absl::MutexLock lock(&mutex_);
+    const auto has_it = [&](const Lease& lease) {
+      return lease.volume == name && lease.view->read_point() == lsn;
+    };
+    if (std::ranges::any_of(leases_, has_it)) return lsn;
+  }
+  return LastCommitUpTo(volume, lsn);
+}
+
 grpc::Status ComputeService::ReadPages(grpc::ServerContext* context,
                                        const v1::ReadPagesRequest* ask,
                                        grpc::ServerWriter<v1::ReadPagesAnswer>* writer) {
@@ -107,7 +119,11 @@ grpc::Status ComputeService::ReadPages(grpc::ServerContext* context,
   const absl::Status leased = ask->read_point() == 0 ? AwaitLease(**volume) : absl::OkStatus();
   if (!leased.ok()) return proto::ToGrpc(leased);
   const auto view = (*volume)->PinReadPoint();
-  const Lsn read_point = ask->read_point() == 0 ? view->read_point() : Lsn(ask->read_point());
+  const auto commit = ask->read_point() == 0
+                          ? view->read_point()
+                          : CommitUpTo(**volume, ask->volume(), Lsn(ask->read_point()));
+  if (!commit.ok()) return proto::ToGrpc(commit.status());
+  const Lsn read_point = *commit;
   for (uint64_t i = 0; i < ask->page_count(); ++i) {
     const uint64_t number = ask->first_page() + i;
     if (number > UINT32_MAX) {
@@ -136,7 +152,9 @@ grpc::Status ComputeService::PinReadPoint(grpc::ServerContext*, const v1::PinRea
   ReleaseEndedLeases();
   auto view = (*volume)->PinReadPoint();
   if (ask->read_point() != 0) {
-    auto at = (*volume)->PinReadPointAt(Lsn(ask->read_point()));
+    const auto commit = CommitUpTo(**volume, ask->volume(), Lsn(ask->read_point()));
+    if (!commit.ok()) return proto::ToGrpc(commit.status());
+    auto at = (*volume)->PinReadPointAt(*commit);
     if (!at.ok()) return proto::ToGrpc(at.status());
     view = *std::move(at);
   }

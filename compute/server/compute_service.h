@@ -87,6 +87,9 @@ class ComputeService final : public v1::ComputeService::Service {
 
   void TellLeases(v1::ComputeDescription& description);
 
+  // LastCommitUpTo, which a leased read point does not need.
+  absl::StatusOr<Lsn> CommitUpTo(Volume& volume, const std::string& name, Lsn lsn);
+
   OpenVolumes& volumes_;
   Succession* const succession_;
   const std::string backtrack_file_;  // empty: none

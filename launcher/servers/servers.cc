@@ -389,6 +389,7 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
   FileLock awake = AwakeLock(launcher.dir(), volume);
   auto began = std::chrono::steady_clock::now();
   if (const auto known = LoadServer(launcher.dir(), volume); known.ok() && !known->spec.stopped) {
+    PauseExpiry(launcher, volume);
     auto server = HoldServerDown(launcher, volume, hold, awake);
     if (!server.ok()) return server.status();
     result.address = server->address();

@@ -61,6 +61,7 @@ constexpr MethodRoles kMethodRoles[] = {
     {"/hexad.v1.MountService/RecentCommits", Role::kReader},
     {"/hexad.v1.MountService/Flush", Role::kWriter},
     {"/hexad.v1.MountService/SetRetention", Role::kAdmin},
+    {"/hexad.v1.MountService/PauseExpiry", Role::kAdmin},
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "replication/core/common_time.h"
 #include "replication/core/image_restarts.h"
 
 namespace hexad::backup {
@@ -156,9 +157,10 @@ class Archiver {
     absl::Status status = StorePending();
     if (!status.ok()) return status;
     const CommitTime now = site_.WallClock();
-    LogName name = NameOf(jump, position_, now);
-    // The log does not say when a backtrack was made. If that may be long ago, no time since the last
-    // commit has a known state.
+    const auto recorded = site_.BacktrackTimeOf(series_.series().volume, jump);
+    LogName name = NameOf(jump, position_, std::min(now, recorded.value_or(now)));
+    // The log does not show every backtrack. After a long absence, no time since the last commit has a
+    // known state.
     if (now.value() - tracker_.progress().current_at.value() > kLongestUnseenBacktrack.micros()) {
       name.kind = LogKind::kGap;
     }
@@ -221,15 +223,18 @@ class Archiver {
 
   void StoreLastCommits() {
     if (!log_error_.ok()) return;
-    const Instant stopped_at = Now();
+    const Instant complete_at = Now() + kCommitNewsDelay;
     absl::Status taken;
     // Counted, because a reader that has stopped answers at once.
     for (int poll = 0; poll < kLastCommitsPolls; ++poll) {
       taken = TakeLog(Now() + kLastCommitsPoll);
       if (taken.ok() && pending_.has_value() && Now() >= close_at_) taken = StorePending();
-      if (!taken.ok() || reader_->state().caught_up_at >= stopped_at) break;
+      if (!taken.ok() || reader_->state().caught_up_at >= complete_at) break;
     }
-    if (taken.ok() && StorePending().ok()) Tell();
+    if (!taken.ok() || !StorePending().ok()) return;
+    // A group is restored to a time that its idle shards' series are known to reach.
+    info_at_ = Instant();
+    if (!Report().ok()) Tell();
   }
 
   // --- images

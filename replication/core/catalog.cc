@@ -16,7 +16,8 @@ namespace hexad::backup {
 namespace {
 
 // After an object's last commit, only the next commits show that nothing else was committed. A
-// backtrack does not: its time is when the backup noticed it, which can be after later commits.
+// backtrack does not: without a record, its time is when the backup noticed it, which can be after
+// later commits.
 bool IsFollowed(const LogName& object, std::span<const LogName> later) {
   Lsn covered_to = object.last;
   for (const LogName& next : later) {
@@ -27,7 +28,7 @@ bool IsFollowed(const LogName& object, std::span<const LogName> later) {
   return false;
 }
 
-// A jump whose time is not a commit's, but the backup's clock when it saw the jump (NameOf).
+// A jump whose time is not a commit's, but a backtrack's, or the backup's when it saw the jump (NameOf).
 bool HasBackupTime(const LogName& object) {
   return !object.has_commits() && (object.last > object.after || object.after.IsNone());
 }

@@ -27,6 +27,11 @@ class Site {
   virtual CommitTime WallClock() = 0;
   virtual uint64_t Random() = 0;
   virtual std::stop_token stop_token() const = 0;
+  // When the jump's backtrack was made. Nothing for other jumps, or if no record can be read now.
+  virtual std::optional<CommitTime> BacktrackTimeOf(const std::string& /*volume*/,
+                                                    const Jump& /*jump*/) {
+    return std::nullopt;
+  }
 };
 
 // CANCELLED once a stop is requested.

@@ -46,7 +46,8 @@ class Site {
   virtual absl::StatusOr<std::string> Read(const Plan& plan) = 0;
   virtual absl::StatusOr<std::string> Write(const Plan& plan) = 0;
 
-  // Of the last commit at or before that time, or of the newest. OUT_OF_RANGE if it is not retained.
+  // Of the commit that was visible at that time, or of the newest. OUT_OF_RANGE if it is not retained;
+  // FAILED_PRECONDITION, with a message for the user, if a backtrack keeps it from being read.
   virtual absl::StatusOr<uint64_t> LsnAt(std::optional<uint64_t> time_us) = 0;
   virtual absl::StatusOr<uint64_t> OldestRetainedMs() = 0;
   virtual absl::StatusOr<std::string> ReadAt(uint64_t lsn, const Plan& plan) = 0;

@@ -50,7 +50,15 @@ absl::StatusOr<uint64_t> VolumeSite::LsnAt(std::optional<uint64_t> time_us) {
   if (!time_us.has_value()) return volume().vdl().value();
   ASSIGN_OR_RETURN(const auto around, volume().Locate(CommitTime(static_cast<int64_t>(*time_us))));
   if (!around.before.has_value()) return absl::OutOfRangeError("the volume is younger");
-  return around.before->lsn.value();
+  const Lsn commit = around.before->lsn;
+  const compute::VolumeStatus status = volume().Status();
+  if (commit < status.manifest.retained_from) return absl::OutOfRangeError("it has expired");
+  if (status.history.has_value() && !status.history->path.CanForkAt(commit)) {
+    return absl::FailedPreconditionError(
+        Concat("A backtrack has hidden the state of that time. To read it: hexad clone ", volume_,
+               " NEW --at ", commit.value()));
+  }
+  return commit.value();
 }
 
 absl::StatusOr<uint64_t> VolumeSite::OldestRetainedMs() {

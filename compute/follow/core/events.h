@@ -41,6 +41,7 @@ const char* Describe(JumpCause cause);  // a clause, for messages
 struct Jump {
   LogPosition to;
   JumpCause cause = JumpCause::kStart;
+  uint32_t epoch_number = 0;  // that a backtrack began; 0 if it is unknown
 };
 
 // The first event, and another when the volume's replication state or retention has changed. It

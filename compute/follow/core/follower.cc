@@ -227,6 +227,7 @@ void Follower::Locate(const History& history, const LogPosition& position,
   phase_ = Phase::kLocating;
   merger_.reset();
   locating_.emplace(Locating{history.LookUp(position.lsn), position, jump, now + kLocateTimeout});
+  if (jump == JumpCause::kBacktrack) locating_->epoch_number = history.EpochAfter(position.read_to);
   if (position.lsn.IsNone() || options_.head_only) {
     return Located(quorum::CommitPoint{position.lsn, CommitTime()}, now, out);
   }
@@ -236,6 +237,7 @@ void Follower::Locate(const History& history, const LogPosition& position,
 void Follower::Located(std::optional<quorum::CommitPoint> commit, Instant now, Effects& out) {
   LogPosition position = locating_->position;
   const std::optional<JumpCause> jump = locating_->jump;
+  const uint32_t epoch_number = locating_->epoch_number;
   locating_.reset();
   const bool is_found = commit.has_value() && commit->lsn == position.lsn;
   if (!is_found || (!jump.has_value() && commit->time != position.time)) {
@@ -246,7 +248,7 @@ void Follower::Located(std::optional<quorum::CommitPoint> commit, Instant now, E
     return;
   }
   position.time = commit->time;
-  if (jump.has_value()) events_.emplace_back(Jump{position, *jump});
+  if (jump.has_value()) events_.emplace_back(Jump{position, *jump, epoch_number});
   position_ = position;
   position_checked_ = true;
   Route(now, out);

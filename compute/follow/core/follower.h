@@ -98,6 +98,7 @@ class Follower {
     LogPosition position;
     std::optional<JumpCause> jump;  // nothing: it checks the stored position
     Instant until;
+    uint32_t epoch_number = 0;  // of the jump
   };
 
   void On(const FollowerTick& tick, Instant now, Effects& out);

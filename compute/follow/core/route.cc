@@ -16,6 +16,14 @@ Lsn History::end() const {
                             : snapshot->read_point;
 }
 
+uint32_t History::EpochAfter(Lsn read_to) const {
+  for (const quorum::PathStep& step : path().steps()) {
+    if (step.timeline == path().timeline() && step.first_lsn == read_to.Next())
+      return step.epoch.number;
+  }
+  return 0;
+}
+
 backtrack::CommitLookup History::LookUp(Lsn lsn) const {
   const quorum::Manifest& manifest = snapshot->manifest;
   std::vector<backtrack::CommitLookup::Pg> pgs;

@@ -20,6 +20,8 @@ struct History {
 
   const quorum::Path& path() const;
   Lsn end() const;  // known to be durable
+  // The number of the epoch whose first LSN follows `read_to`; 0 if there is none.
+  uint32_t EpochAfter(Lsn read_to) const;
   // Finds the commit at or before `lsn` on it.
   backtrack::CommitLookup LookUp(Lsn lsn) const;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -26,7 +27,10 @@ struct Context {
 
 using Answer = absl::StatusOr<std::variant<std::monostate, int64_t, std::string>>;
 
-absl::StatusOr<backtrack::ForkTarget> PlaceOf(sqlite3_value* value) {
+absl::StatusOr<backtrack::ForkTarget> PlaceOf(const Context& context, sqlite3_value* value) {
+  // As a time, it would be ambiguous after a backtrack whose time was not recorded.
+  const Lsn newest = context.volume().vdl();
+  if (absl::EqualsIgnoreCase(std::string(TextOf(value)), "now") && !newest.IsNone()) return newest;
   return PlaceFromText(std::string(TextOf(value)), absl::ToUnixMicros(absl::Now()));
 }
 
@@ -53,7 +57,7 @@ std::string RangeText(Volume& volume) {
 }
 
 absl::StatusOr<backtrack::ForkTarget> PastPlaceOf(const Context& context, sqlite3_value* value) {
-  const auto place = PlaceOf(value);
+  const auto place = PlaceOf(context, value);
   if (!place.ok()) return place;
   const auto* const time = std::get_if<CommitTime>(&*place);
   if (time == nullptr || time->value() <= absl::ToUnixMicros(absl::Now())) return place;
@@ -103,7 +107,7 @@ Answer Clone(const Context& context, int count, sqlite3_value** arguments) {
 }
 
 Answer LsnAt(const Context& context, int, sqlite3_value** arguments) {
-  const auto place = PlaceOf(arguments[0]);
+  const auto place = PlaceOf(context, arguments[0]);
   if (!place.ok()) return place.status();
   const auto around = context.volume().Locate(*place);
   if (!around.ok()) return around.status();

@@ -5,7 +5,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "compute/core/user_error.h"
 #include "compute/pages/last_commit.h"
 
 namespace hexad::compute::sql {
@@ -61,9 +60,7 @@ absl::StatusOr<std::shared_ptr<Database>> Databases::Find(const std::string& nam
   if (at != std::string::npos) {
     const auto position = PositionIn(name.substr(at + 1));
     if (!position.ok()) return position.status();
-    auto commit = position->IsNone() ? position : LastCommitUpTo(**volume, *position);
-    // Point-in-time reads must work without a write quorum.
-    if (UserErrorOf(commit.status()) == UserError::kReadOnly) commit = position;
+    const auto commit = position->IsNone() ? position : LastCommitUpTo(**volume, *position);
     if (!commit.ok()) return commit.status();
     return Database::AsOf(*std::move(volume), *commit, hooks_);
   }

@@ -64,6 +64,14 @@ struct MountServer::Handlers final : v1::MountService::Service {
     return proto::ToGrpc(valid.ok() ? volume->SetRetention(retention) : valid);
   }
 
+  grpc::Status PauseExpiry(grpc::ServerContext*, const v1::MountRequest* request,
+                           v1::SetRetentionAnswer*) override {
+    constexpr Duration kLongestServerStop = Duration::Seconds(300);
+    if (grpc::Status admitted = Admit(request->mount()); !admitted.ok()) return admitted;
+    volume->PauseExpiry(kLongestServerStop);
+    return grpc::Status::OK;
+  }
+
   grpc::Status Admit(uint64_t mount) const {
     if (mount != id) return {grpc::StatusCode::NOT_FOUND, "another mount has this address"};
     if (!attached) return {grpc::StatusCode::UNAVAILABLE, "the volume is not open yet"};

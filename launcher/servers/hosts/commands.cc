@@ -21,6 +21,7 @@
 #include "launcher/servers/hosts/registration.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/server_process.h"
+#include "launcher/time_travel.h"
 #include "process/status_macros.h"
 #include "servers/core/replica_lease.h"
 
@@ -329,6 +330,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   SavedServer server{.volume = volume, .spec = *spec};
   auto began = std::chrono::steady_clock::now();
   const bool holds = !spec->stopped && (spec->endpoint.exists() || !spec->upgrade.version.empty());
+  if (!spec->stopped) PauseExpiry(launcher, volume);
   const absl::Status held = holds ? HoldServerOnHosts(cluster, server) : absl::OkStatus();
   const uint64_t hold_us = control::MicrosSince(began);
   const auto answer = held.ok() ? control::Backtrack(cluster, volume, target) : held;

@@ -10,6 +10,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/shards/slot_check.h"
+#include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -20,7 +21,11 @@ using control::ShardSpec;
 
 ShardSpec MemberOf(const ShardSpec& group, int index) {
   if (index == 1) return group;
-  return {.group = group.group, .group_id = group.group_id, .index = index, .count = group.count};
+  return {.group = group.group,
+          .group_id = group.group_id,
+          .index = index,
+          .count = group.count,
+          .restored_at = group.restored_at};
 }
 
 bool IsInGroup(const control::ServerSpec& spec, const ShardSpec& group) {
@@ -166,6 +171,13 @@ absl::Status AssembleGroup(Launcher& launcher, const ShardSpec& group,
   return absl::OkStatus();
 }
 
+std::optional<std::string> InterruptedRestoreOf(const Launcher& launcher, const ShardSpec& group) {
+  if (!IsAssembled(launcher, group, group.count)) return std::nullopt;
+  return FindServerSpec(launcher, group.VolumeOf(group.count))
+      .value_or(control::ServerSpec())
+      .shard.restored_at;
+}
+
 absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   for (int index = 1; index <= group.count; ++index) {
@@ -213,6 +225,7 @@ absl::Status StopGroup(Launcher& launcher, const ShardSpec& group) {
 absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const Lsns& targets) {
   for (int index = 1; index <= group.count; ++index)
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), group.VolumeOf(index)));
+  for (int index = 1; index <= group.count; ++index) PauseExpiry(launcher, group.VolumeOf(index));
   group.backtrack_to = targets;
   RETURN_IF_ERROR(SaveShard(launcher, group));
   RETURN_IF_ERROR(StopGroup(launcher, group));

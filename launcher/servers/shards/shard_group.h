@@ -33,6 +33,10 @@ absl::Status CheckShardNamesFree(const Launcher& launcher, const control::ShardS
 // Calls `make_volume` for each shard that an interrupted attempt has not finished. The servers are stopped.
 absl::Status AssembleGroup(Launcher& launcher, const control::ShardSpec& group,
                            absl::FunctionRef<absl::Status(int index)> make_volume);
+// The `restored_at` of the shards that an interrupted attempt has finished. It is empty if each
+// has got its own newest commit.
+std::optional<std::string> InterruptedRestoreOf(const Launcher& launcher,
+                                                const control::ShardSpec& group);
 // With empty volumes.
 absl::Status CreateGroup(Launcher& launcher, const control::ShardSpec& group);
 

@@ -96,6 +96,13 @@ class GrpcSite final : public Site {
   uint64_t Random() override { return compute::RandomNumber(); }
   std::stop_token stop_token() const override { return stop_; }
 
+  std::optional<CommitTime> BacktrackTimeOf(const std::string& volume, const Jump& jump) override {
+    if (jump.epoch_number == 0) return std::nullopt;
+    const auto entry = FindTimeline(*this, volume, jump.to.timeline);
+    if (!entry.ok() || !entry->backtrack_times.contains(jump.epoch_number)) return std::nullopt;
+    return entry->backtrack_times.at(jump.epoch_number);
+  }
+
   std::shared_ptr<LogReader> Follow(const compute::VolumeEntry& volume,
                                     const FollowerOptions& options) override {
     nodes_->directory->Refresh();

@@ -56,6 +56,9 @@ class Tools(TablesTest):
         self.wait_for("the temporary clone to go", lambda: len(self.clones()) == 1)
 
         self.hexad("backtrack", "shop", "--to", before)
+        hidden = self.expect("InvalidRestoreTimeException", "RestoreTableToPointInTime", TargetTableName="never",
+                             **point)
+        self.assertIn("hexad clone shop NEW --at", str(hidden))
         self.assertEqual(column(db.list_backups(BackupType="ALL")["BackupSummaries"], "BackupArn"), [arn])
         self.assertEqual(self.restored("RestoreTableFromBackup", "again", BackupArn=arn), items)
         self.assertEqual(len(self.scan(IndexName="by_n")), len(items))

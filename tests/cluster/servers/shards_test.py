@@ -150,6 +150,19 @@ class LocalShardCases(ShardCases):
                                                      "--dry-run", *key))
         self.hexad("restore", archive, "carts", "--shards", "3", "--as", "back", "--at", "full", *key)
         self.assert_has(self.serve("back", *self.serve_options), "abc")
+        self.check_a_restore_has_one_time(archive, key)
+
+    def check_a_restore_has_one_time(self, archive, key):
+        restore = ("restore", archive, "carts", "--shards", "3", *key, "--as")
+        newest = self.json(*restore, "plan", "--dry-run", "--each-newest")["shards"]
+        common = self.json(*restore, "plan", "--dry-run")
+        self.assertEqual(common["shards"], newest, "a stopped backup covers the time at which a shard was idle")
+        self.assertLessEqual(max(shard["time"] for shard in newest), common["at"])
+        self.hexad("volume", "create", "again-1")  # so the restore ends before its last shard
+        self.hexad(*restore, "again", "--at", "full", code=REFUSED)
+        self.hexad("volume", "drop", "again-1", "--force")
+        self.assertIn("--at full", self.hexad(*restore, "again", "--at", common["at"], code=REFUSED))
+        self.assertEqual(self.json(*restore, "again")["at"], "full")
 
 
 class Local(LocalShardCases, SupervisedTest):

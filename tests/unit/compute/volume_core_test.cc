@@ -152,6 +152,42 @@ TEST_F(VolumeCoreTest, AnIdleWriterExpiresHistoryButNotForItsDowntime) {
   EXPECT_EQ(core_->manifest().retained_from, second);
 }
 
+TEST_F(VolumeCoreTest, NeitherLogNorTimeExpiresHistoryWhileExpiryIsPaused) {
+  Step(ChangeRetention{{.window_ms = 20'000, .log_bytes = 1}});
+  core_->PauseExpiryUntil(cluster_.now + Duration::Seconds(60));
+  for (int i = 0; i < 3; ++i) Commit();
+  RunTo(cluster_.now + Duration::Seconds(50));
+  EXPECT_EQ(core_->manifest().retained_from, Lsn::None());
+  RunTo(cluster_.now + Duration::Seconds(11));
+  EXPECT_EQ(core_->manifest().retained_from, commits_.back());
+}
+
+TEST_F(VolumeCoreTest, LooksUpATimeAlongABranch) {
+  const Lsn first = Commit();
+  const Lsn second = Commit();
+  Commit();
+  ASSERT_TRUE(GoBack(first).ok());
+  Step(Locate{CommitTime(25), core_->epoch()});
+  EXPECT_EQ(located_.value().before.value().lsn, second);
+  Step(Locate{CommitTime(25)});
+  EXPECT_EQ(located_.value().before.value().lsn, first);
+}
+
+TEST_F(VolumeCoreTest, FindsCommitsWithoutAWriteQuorum) {
+  const Lsn first = Commit();
+  Commit();
+  VolumeCoreOptions options = Options();
+  options.seed = 2;
+  core_ = std::make_unique<VolumeCore>(options);
+  Step(OpenVolume{});
+  for (size_t i = 0; i < 3; ++i)
+    Step(quorum::NodeUp{cluster_.roster[i].node, cluster_.roster[i].incarnation});
+  RunTo(cluster_.now + Duration::Seconds(3));
+  ASSERT_EQ(core_->phase(), VolumeCore::Phase::kReadOnly);
+  Step(Locate{CommitTime(15)});
+  EXPECT_EQ(located_.value().before.value().lsn, first);
+}
+
 TEST_F(VolumeCoreTest, HistoryDoesNotAgeWhileTheWriterHasNoQuorum) {
   Step(ChangeRetention{{.window_ms = 20'000}});
   const Lsn commit = Commit();

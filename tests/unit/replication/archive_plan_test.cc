@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "replication/core/common_time.h"
 #include "tests/unit/replication/made_series.h"
 
 namespace hexad::backup {
@@ -39,6 +40,45 @@ TEST(ArchivePlan, ATargetOutsideTheRangeOrInAGapIsNeverRounded) {
     EXPECT_EQ(s.StateAt(CommitTime(time)), 0u) << time;
   for (const uint64_t lsn : {99, 150, 200, 203}) EXPECT_EQ(s.StateAt(Lsn(lsn)), 0u) << lsn;
   EXPECT_THAT(s.Replayed(202), ElementsAre(201, 202));
+}
+
+TEST(ArchivePlan, AGroupGetsTheNewestTimeThatAllOfItsSeriesCover) {
+  MadeSeries a;
+  MadeSeries b;
+  const auto common = [&] { return NewestCommonTime(std::vector{a.catalog(), b.catalog()}); };
+  a.Log(109);
+  b.Log(104);
+  EXPECT_EQ(common(), TimeOf(104));
+  a.Jump(At(200), JumpCause::kLogGone);
+  a.Image();
+  a.Log(205);
+  b.Log(150);
+  EXPECT_EQ(common(), TimeOf(109)) << "the end of b is in the gap of a";
+  b.Log(203);
+  EXPECT_EQ(common(), TimeOf(203));
+}
+
+TEST(ArchivePlan, AnIdleSeriesCoversTheTimeUntilItsBackupLastHeardOfNoCommit) {
+  MadeSeries idle;
+  MadeSeries busy;
+  busy.Log(109);
+  const auto common_if_idle_until = [&](uint64_t lsn) {
+    std::vector series = {idle.catalog(), busy.catalog()};
+    series[0].NoteCaughtUp({Lsn(100), CommitTime(TimeOf(lsn).value() + kCommitNewsDelay.micros())});
+    return NewestCommonTime(series);
+  };
+  EXPECT_EQ(common_if_idle_until(105), TimeOf(105));
+  EXPECT_EQ(common_if_idle_until(120), TimeOf(109));
+}
+
+TEST(ArchivePlan, SeriesThatDoNotOverlapHaveNoCommonTime) {
+  MadeSeries early;
+  MadeSeries late;
+  late.store.objects().clear();
+  late.position.reset();
+  late.Jump(At(200), JumpCause::kStart);
+  late.Image();
+  EXPECT_EQ(NewestCommonTime(std::vector{early.catalog(), late.catalog()}), std::nullopt);
 }
 
 TEST(ArchivePlan, AMissingObjectIsAGap) {

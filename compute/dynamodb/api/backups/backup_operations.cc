@@ -120,6 +120,8 @@ absl::StatusOr<uint64_t> RestorePointOf(const Request& request, Site& site) {
   if (!time) return site.LsnAt(std::nullopt);
   auto lsn =
       MicrosOf(time) / 1000 > site.NowMs() ? absl::OutOfRangeError("") : site.LsnAt(MicrosOf(time));
+  if (absl::IsFailedPrecondition(lsn.status()))
+    return ApiError("InvalidRestoreTimeException", std::string(lsn.status().message()));
   if (!absl::IsOutOfRange(lsn.status())) return lsn;
   return ApiError("InvalidRestoreTimeException",
                   "RestoreDateTime is outside the window that DescribeContinuousBackups shows");
