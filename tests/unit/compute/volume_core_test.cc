@@ -246,6 +246,18 @@ TEST_F(VolumeCoreTest, GoesBackInItsNextEpoch) {
   EXPECT_EQ(ended_.front().first_left->lsn, second);
 }
 
+TEST_F(VolumeCoreTest, AHiddenLsnIsLocatedOnItsBranch) {
+  const Lsn first = Commit();
+  const Lsn second = Commit();
+  const Lsn third = Commit();
+  ASSERT_TRUE(GoBack(first).ok());
+  Commit();
+  Step(Locate{second});
+  ASSERT_TRUE(located_.has_value() && located_->before && located_->after);
+  EXPECT_EQ(located_->before->lsn, second);
+  EXPECT_EQ(located_->after->lsn, third);
+}
+
 // Its writer never hears that the last commit is durable: the opening finds it.
 TEST_F(VolumeCoreTest, TheNewestCommitThatIsLeftUndoesABacktrack) {
   const Lsn first = Commit();
