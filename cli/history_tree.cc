@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <iterator>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -68,6 +70,35 @@ EpochNode* AddHistory(EpochNode& root, const Steps& steps, uint64_t end, bool vi
   return at;
 }
 
+// The LSNs that a history takes from each epoch: the last, by the first. Empty epochs are omitted.
+using Ranges = std::map<uint64_t, uint64_t>;
+
+Ranges RangesOf(const Steps& steps, uint64_t end) {
+  Ranges ranges;
+  for (const v1::HistoryStep* step : steps) {
+    const uint64_t last = std::min(step->last_lsn(), end);
+    if (last >= step->first_lsn()) ranges[step->first_lsn()] = last;
+  }
+  return ranges;
+}
+
+bool Contains(const Ranges& ranges, uint64_t lsn) {
+  const auto above = ranges.upper_bound(lsn);
+  return above != ranges.begin() && lsn <= std::prev(above)->second;
+}
+
+// Finds where the branch leaves the visible history.
+void SetFork(const Ranges& ranges, const Ranges& visible, HiddenBranch& branch) {
+  for (const auto& [first, last] : ranges) {
+    branch.first_lsn = first;
+    const auto shared = visible.find(first);
+    if (shared == visible.end()) return;
+    branch.forked_at = std::min(last, shared->second);
+    branch.first_lsn = branch.forked_at + 1;
+    if (branch.forked_at < last) return;
+  }
+}
+
 std::string Extent(const EpochNode& node) {
   if (node.last_lsn < node.first_lsn) return "no commits";
   return absl::StrCat(Thousands(node.first_lsn), " to ", Thousands(node.last_lsn));
@@ -79,10 +110,7 @@ std::string Remark(const EpochNode& node) {
   const bool cut = node.visible_to.has_value() && *node.visible_to < node.last_lsn;
   if (cut) absl::StrAppend(&text, ", visible to ", Thousands(*node.visible_to));
   if (!node.visible_to.has_value()) text += ", not visible";
-  if (node.left_by > 0) {
-    absl::StrAppend(&text, ", left by epoch ", node.left_by, ": --to ",
-                    Thousands(std::max(node.last_lsn, node.forked_at)), " returns to it");
-  }
+  if (node.left_by > 0) absl::StrAppend(&text, ", left by epoch ", node.left_by);
   return text;
 }
 
@@ -118,6 +146,25 @@ EpochNode TreeOf(const v1::History& history, uint64_t vdl) {
     });
   }
   return root;
+}
+
+std::vector<HiddenBranch> HiddenBranchesOf(const v1::History& history, uint64_t vdl) {
+  const std::vector<Steps> whole = WholeHistories(history);
+  const Ranges visible = RangesOf(whole.front(), vdl);
+  Ranges later = visible;  // of all states since the branch at hand
+  std::vector<HiddenBranch> hidden;
+  for (size_t i = whole.size() - 1; i > 0; --i) {
+    const v1::HistoryBranch& branch = history.branches(static_cast<int>(i) - 1);
+    const Ranges ranges = RangesOf(whole[i], branch.end());
+    if (ranges.empty() || branch.end() < history.retained_from()) continue;
+    if (Contains(later, branch.end())) continue;
+    hidden.push_back({.left_by = branch.left_by(),
+                      .epoch = whole[i].back()->epoch_number(),
+                      .last_lsn = branch.end()});
+    SetFork(ranges, visible, hidden.back());
+    for (const auto& [first, last] : ranges) later[first] = std::max(later[first], last);
+  }
+  return hidden;
 }
 
 const char* NameOf(EpochBegan how) {

@@ -24,8 +24,8 @@ struct EpochNode {
   std::optional<uint64_t> visible_to = {};  // on the visible history: so far; nothing: not on it
   uint32_t left_by = 0;                     // ends a branch that this epoch's backtrack left
   std::vector<EpochNode> children = {};     // by epoch
-  // Unix time in microseconds; 0: unknown. AddTimes (history_times.h) finds more than the history
-  // itself has.
+  // Unix time in microseconds; 0: unknown. DateHistory (history_times.h) finds more than the
+  // history itself has.
   int64_t began_us = 0;
   int64_t ended_us = 0;  // when the next epoch of the same volume began
   int64_t forked_at_us = 0;
@@ -33,6 +33,23 @@ struct EpochNode {
 
 // The root of the tree. Ends of the newest epoch are `vdl`. REQUIRES: a history with steps.
 EpochNode TreeOf(const v1::History& history, uint64_t vdl);
+
+// A state that a backtrack left, and that another one can restore.
+struct HiddenBranch {
+  uint32_t left_by = 0;    // the epoch of that backtrack
+  uint32_t epoch = 0;      // the one that it ended
+  uint64_t forked_at = 0;  // its last commit that is visible
+  uint64_t first_lsn = 0;  // its first record that is not
+  uint64_t last_lsn = 0;   // its last commit: a backtrack to this LSN restores the state
+  // The times of these three commits, from DateHistory. Unix time in microseconds; 0: unknown.
+  int64_t forked_at_us = 0;
+  int64_t first_us = 0;
+  int64_t last_us = 0;
+};
+
+// The one that was left last comes first. Omits a state that has expired, and one whose commits
+// have all been visible again since it was left: it is now a part of a later state.
+std::vector<HiddenBranch> HiddenBranchesOf(const v1::History& history, uint64_t vdl);
 
 // The node itself, then what is below it, child by child.
 template <class Node, class Visit>

@@ -155,10 +155,17 @@ void ClusterWatcher::TellHistory(int64_t now) {
     mark += second["epoch"].dump();
   }
   if (!cluster_.compute_answers && !mounted) return;
-  if (mark == history_mark_ && Clock::now() < history_retry_) return;
+  const auto volume =
+      std::ranges::find(cluster_.volumes, watched_.volume, &control::VolumePicture::name);
+  const bool expired = volume != cluster_.volumes.end() && volume->retained_from > oldest_branch_;
+  if (mark == history_mark_ && !expired && Clock::now() < history_retry_) return;
   const auto history = HistoryOf(launcher_, cluster_, watched_.volume);
   if (!history.ok()) return;  // the volume is being opened: the next second tells
   history_mark_ = mark;
+  oldest_branch_ = UINT64_MAX;
+  for (const Json& branch : history->at("branches")) {
+    oldest_branch_ = std::min(oldest_branch_, branch.at("last_lsn").get<uint64_t>());
+  }
   const bool complete = history->at("complete").get<bool>();
   history_retry_ = complete ? Clock::time_point::max() : Clock::now() + kHistoryRetryDelay;
   history_ = EventText("history", now, *history);

@@ -72,8 +72,9 @@ class ClusterWatcher {
   Clock::time_point next_search_ = {};
   Clock::time_point history_retry_ = Clock::time_point::max();
   Clock::time_point next_second_ = {};
-  std::string history_mark_;  // of what was told
-  std::string history_;       // the event
+  std::string history_mark_;             // of what was told
+  std::string history_;                  // the event
+  uint64_t oldest_branch_ = UINT64_MAX;  // the last LSN of the told branch that expires first
 };
 
 }  // namespace hexad::console

@@ -66,7 +66,7 @@ absl::Status CommandRunner::CheckServer(const AllowedCommand& command) const {
 void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::time_point now) {
   const std::vector<std::string>& words = command.words;
   if (dry_run) {
-    told_[words] = now;
+    if (command.dry_run) told_[words] = now;
     return;
   }
   if (words[0] == "clone") {
@@ -94,7 +94,8 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& vol
   VerbEnd end;
   if (!dry_run) {
     const bool drops = command->words[0] == "volume";
-    absl::Status may = drops ? CheckDrop(*command) : CheckConsent(*command, now);
+    absl::Status may = drops ? CheckDrop(*command) : absl::OkStatus();
+    if (may.ok()) may = CheckConsent(*command, now);
     if (may.ok() && IsEngine(command->words[0])) may = CheckServer(*command);
     if (!may.ok()) return may;
     // A clone that this console made is open in the compute, which counts as a writer.

@@ -31,13 +31,14 @@ using FindVolume = std::function<absl::StatusOr<VolumeMark>(const std::string& n
 class CommandRunner {
  public:
   using Clock = std::chrono::steady_clock;
-  // --force works for so long after a dry run has said what the same command costs.
+  // --force works for so long after --dry-run has said what the same command costs.
   static constexpr std::chrono::seconds kConsent{60};
 
   CommandRunner(RunVerb run, FindVolume find) : run_(std::move(run)), find_(std::move(find)) {}
 
   // {rc, argv, dry_run, says, cost, undo}. A verb that failed has an rc, as on the command line; an error
-  // says that it was not run. `volume` is the one that the page shows.
+  // says that it was not run. `volume` is the one that the page shows. `dry_run` is a preview, as
+  // a menu makes of all its items: unlike the word --dry-run, it does not permit --force.
   absl::StatusOr<nlohmann::ordered_json> Run(const std::string& volume,
                                              const std::vector<std::string>& argv, bool dry_run,
                                              Clock::time_point now = Clock::now());

@@ -56,17 +56,20 @@ void AddEpochs(const control::VolumePicture& volume, const EpochNode& node, cons
   }
 }
 
-absl::Status AddVolume(launcher::Launcher& launcher, const control::VolumePicture& volume,
-                       std::vector<Json>& epochs) {
-  auto view = control::VolumeView::Of(launcher.cluster(), volume.name, kHistoryPatience);
-  if (!view.ok()) return view.status();
-  EpochNode root = cli::TreeOf(view->state().history(), view->state().vdl());
-  cli::AddTimes(*view, root);
+Json BranchJson(const cli::HiddenBranch& branch) {
+  return {{"epoch", branch.epoch},
+          {"last_lsn", branch.last_lsn},
+          {"t0", MillisOf(branch.first_us)},
+          {"t1", MillisOf(branch.last_us)},
+          {"from", {{"t", MillisOf(branch.forked_at_us)}, {"lsn", branch.forked_at}}}};
+}
+
+void AddVolume(const control::VolumePicture& volume, const EpochNode& root,
+               std::vector<Json>& epochs) {
   std::vector<Json> own;
   AddEpochs(volume, root, {}, own);
   std::ranges::sort(own, {}, [](const Json& epoch) { return epoch["epoch"].get<uint32_t>(); });
   epochs.insert(epochs.end(), own.begin(), own.end());
-  return absl::OkStatus();
 }
 
 // The volume, and what was cloned from it, however indirectly.
@@ -96,13 +99,21 @@ std::string HistoryMark(const control::ClusterPicture& cluster, const std::strin
 absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::ClusterPicture& cluster,
                                const std::string& volume) {
   std::vector<Json> epochs;
+  std::vector<Json> branches;
   bool complete = true;
   for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
-    absl::Status added = AddVolume(launcher, *member, epochs);
-    if (!added.ok() && member->name == volume) return added;
-    complete = complete && added.ok();
+    auto view = control::VolumeView::Of(launcher.cluster(), member->name, kHistoryPatience);
+    if (!view.ok() && member->name == volume) return view.status();
+    complete = complete && view.ok();
+    if (!view.ok()) continue;
+    const cli::DatedHistory history = cli::DateHistory(*view);
+    complete = complete && history.complete;
+    AddVolume(*member, history.root, epochs);
+    if (member->name != volume) continue;
+    for (const cli::HiddenBranch& branch : history.branches) branches.push_back(BranchJson(branch));
   }
-  return Json{{"volume", volume}, {"epochs", epochs}, {"complete", complete}};
+  return Json{
+      {"volume", volume}, {"epochs", epochs}, {"branches", branches}, {"complete", complete}};
 }
 
 }  // namespace hexad::console

@@ -13,8 +13,8 @@ namespace hexad::console {
 // Changes when the volume's history, or that of a clone, has a new epoch.
 std::string HistoryMark(const control::ClusterPicture& cluster, const std::string& volume);
 
-// {volume, epochs, complete}, by epoch. Asks the compute, and a few segments. `complete` is false
-// if a clone could not be read.
+// {volume, epochs, branches, complete}. The hidden branches are those of `hexad history`. Asks the
+// compute, and a few segments. `complete` is false if a clone or a time could not be read.
 absl::StatusOr<nlohmann::ordered_json> HistoryOf(launcher::Launcher& launcher,
                                                  const control::ClusterPicture& cluster,
                                                  const std::string& volume);

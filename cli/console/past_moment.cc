@@ -36,9 +36,9 @@ absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) const {
 nlohmann::ordered_json PastMoments::At(int64_t t_ms) const {
   nlohmann::ordered_json moment = {{"t", t_ms},       {"epoch", nullptr}, {"lsn", nullptr},
                                    {"rows", nullptr}, {"found", nullptr}, {"error", nullptr}};
-  // What was visible then may lie on a branch now: its LSN was noted.
+  // An idle second repeats the LSN before it, even if a backtrack has hidden that since.
   const auto second = commits_.SecondAt(t_ms);
-  if (second.is_object()) {
+  if (second.is_object() && second["commits"] > 0) {
     for (const char* known : {"epoch", "lsn"}) moment[known] = second[known];
   }
   if (moment["lsn"].is_null()) {
@@ -48,6 +48,7 @@ nlohmann::ordered_json PastMoments::At(int64_t t_ms) const {
       return moment;
     }
     moment["lsn"] = *lsn;
+    if (second.is_object() && second["lsn"] == *lsn) moment["epoch"] = second["epoch"];
   }
   if (!prober_.applies()) return moment;
   const auto found = prober_.AsOf(moment["lsn"].get<uint64_t>());

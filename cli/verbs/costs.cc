@@ -73,14 +73,14 @@ CostInShort InShort(const launcher::Plan& plan) {
   if (plan.action == Action::kRestart && plan.Running().empty()) {
     return {.text = "no impact: stopped processes start"};
   }
-  if (plan.ends_a_writer) {
+  CostInShort cost = OfQuorums(plan.costs);
+  if (plan.ends_a_writer && cost.breaks.empty()) {
     const char* until = plan.action == Action::kPause     ? "until it is resumed"
                         : plan.action == Action::kRestart ? "for a moment"
                                                           : "until there is a writer again";
     return {.text = absl::StrCat("writes stop ", until, "; nothing acknowledged is lost"),
             .bad = true};
   }
-  CostInShort cost = OfQuorums(plan.costs);
   if (plan.action == Action::kWipe) {
     absl::StrAppend(&cost.text, cost.bad ? "; too few peers may remain to rebuild it"
                                          : "; it is rebuilt from its peers");

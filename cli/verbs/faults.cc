@@ -149,8 +149,8 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
     });
   }
   // On hosts, the other targets of a restart have been refused.
-  const bool is_server = launcher->record().on_hosts() ||
-                         (!options.dry_run && launcher::HasServer(launcher->dir(), options.target));
+  const bool is_server =
+      launcher->record().on_hosts() || launcher::HasServer(launcher->dir(), options.target);
   if (action == Action::kRestart && is_server)
     return RestartServer(session, *launcher, options.target, options.dry_run);
   auto lock = launcher->Lock();

@@ -67,9 +67,38 @@ nlohmann::ordered_json ClonesJson(control::VolumeView& view,
   return clones;
 }
 
+nlohmann::ordered_json BranchesJson(const std::vector<HiddenBranch>& branches) {
+  nlohmann::ordered_json json = nlohmann::ordered_json::array();
+  for (const HiddenBranch& branch : branches) {
+    json.push_back({{"left_by", branch.left_by},
+                    {"last_lsn", branch.last_lsn},
+                    {"last_time", TimeJson(branch.last_us)},
+                    {"first_time", TimeJson(branch.first_us)},
+                    {"forked_at", branch.forked_at},
+                    {"forked_at_time", TimeJson(branch.forked_at_us)}});
+  }
+  return json;
+}
+
+void PrintBranches(const std::vector<HiddenBranch>& branches, const std::string& volume) {
+  if (!branches.empty()) std::cout << "\nHidden branches, the most recently left first:\n";
+  for (const HiddenBranch& branch : branches) {
+    v1::Commit last;
+    last.set_lsn(branch.last_lsn);
+    last.set_time_us(branch.last_us);
+    std::cout << "  as of " << CommitText(last) << ", left by epoch " << branch.left_by;
+    if (branch.first_us != 0 && branch.first_us < branch.last_us) {
+      std::cout << ", " << Seconds(static_cast<double>(branch.last_us - branch.first_us) / 1e6)
+                << " of commits hidden";
+    }
+    std::cout << "\n    Return:  "
+              << control::Command({"backtrack", volume, "--to", absl::StrCat(branch.last_lsn)})
+              << "\n";
+  }
+}
+
 void PrintJson(const Session& session, launcher::Launcher& launcher, control::VolumeView& view,
-               EpochNode root) {
-  AddTimes(view, root);
+               const DatedHistory& dated) {
   const control::ClusterPicture cluster = launcher::Look(launcher);
   const v1::VolumeState& state = view.state();
   const v1::History& history = state.history();
@@ -81,7 +110,8 @@ void PrintJson(const Session& session, launcher::Launcher& launcher, control::Vo
                  {"retention_window_ms", history.retention_window_ms()},
                  {"retention_log_bytes", history.retention_log_bytes()},
                  {"clones", ClonesJson(view, cluster)},
-                 {"tree", NodeJson(root, cluster)}});
+                 {"branches", BranchesJson(dated.branches)},
+                 {"tree", NodeJson(dated.root, cluster)}});
 }
 
 absl::Status WriteSvg(const std::string& file, const EpochNode& root, const std::string& volume) {
@@ -100,19 +130,20 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   auto view = control::VolumeView::Of(launcher->cluster(), volume);
   if (!view.ok()) return view.status();
   const v1::VolumeState& state = view->state();
-  const EpochNode root = TreeOf(state.history(), state.vdl());
+  const DatedHistory dated = DateHistory(*view);
   if (!svg.empty()) {
-    if (absl::Status status = WriteSvg(svg, root, volume); !status.ok()) return status;
+    if (absl::Status status = WriteSvg(svg, dated.root, volume); !status.ok()) return status;
   }
   if (session.json) {
-    PrintJson(session, *launcher, *view, root);
+    PrintJson(session, *launcher, *view, dated);
     return absl::OkStatus();
   }
   const v1::Commit oldest = OldestCommit(*view);
   std::cout << "Volume " << volume << "   VDL " << Thousands(state.vdl());
   if (oldest.lsn() != 0) std::cout << "   can backtrack to " << CommitText(oldest);
   std::cout << "\n";
-  for (const std::string& line : DrawText(root)) std::cout << line << "\n";
+  for (const std::string& line : DrawText(dated.root)) std::cout << line << "\n";
+  PrintBranches(dated.branches, volume);
   if (!svg.empty()) std::cout << "diagram written to " << svg << "\n";
   return absl::OkStatus();
 }

@@ -64,7 +64,7 @@ class ConsoleTest(unittest.TestCase):
 
     def test_breaks_a_cluster_and_travels_in_time(self):
         self.kill_a_node()
-        self.kill_a_zone_which_asks_twice()
+        self.kill_a_zone_which_asks_first()
         self.undo()
         self.clone_the_past()
         self.go_back_and_return()
@@ -80,13 +80,13 @@ class ConsoleTest(unittest.TestCase):
         self.page.expect('[data-target="n3"] span', "down")
         self.assertEqual([node for node, state in self.cluster.states().items() if state != "up"], ["n3"])
 
-    def kill_a_zone_which_asks_twice(self):
+    def kill_a_zone_which_asks_first(self):
         self.page.press("c")
         self.page.expect(browser.KILL, "writes stop")
         self.page.press("k")
-        self.page.expect(browser.KILL, "Press again to do it")
+        self.page.expect("#confirm", "Kill zone c?")
         self.assertEqual(self.cluster.states()["n5"], "up")
-        self.page.press("k")
+        self.page.press("y")
         self.page.expect('[data-target="n6"] span', "down")
         self.page.expect("#verdict", "Writes have stopped")
         self.assertFalse(self.cluster.volume()["write_quorum"]["ok"])

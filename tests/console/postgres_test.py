@@ -141,9 +141,14 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.wait("its rows", lambda: int(subprocess.check_output(query, timeout=PATIENCE_S)) > 0)
         self.assertIn("workload stopped", self.console.ask("/run?volume=dev", {"argv": started["undo"]})["says"])
         self.page.press("u")
+        self.page.expect("#confirm", "Stop PostgreSQL on volume dev?")
+        self.page.press("y")
         self.page.expect("#kept", "Start PostgreSQL")
 
     def follow_a_restart(self):
+        self.page.press("/", *"restart postgres", "Enter")
+        self.page.expect("#confirm", "Would restart postgres")
+        self.page.press("Escape", "Escape")
         self.cluster.run("kill", "postgres")
         self.pgbench.wait(PATIENCE_S)
         self.page.wait("the fault ends", lambda: any(

@@ -4,6 +4,7 @@
   server_test.py BUILD/bin/hexad [Server.TEST...]
 """
 import contextlib
+import datetime
 import json
 import socket
 import subprocess
@@ -11,6 +12,7 @@ import sys
 import tempfile
 import time
 import unittest
+from typing import Any
 
 from harness import PATIENCE_S
 from harness.cluster import Cluster
@@ -22,6 +24,11 @@ NUMBERS = "with recursive numbers(n) as (select 1 union all select n + 1 from nu
 
 def now_ms():
     return int(time.time() * 1000)
+
+
+def millis(text: str) -> int:
+    since_1970 = datetime.datetime.fromisoformat(text) - datetime.datetime.fromtimestamp(0, datetime.UTC)
+    return since_1970 // datetime.timedelta(milliseconds=1)
 
 
 def first(console, name, condition=lambda _data: True, since=0):
@@ -67,6 +74,54 @@ class Server(unittest.TestCase):
             epoch = epoch["children"][-1]
         self.assertRegex(epoch["began_time"], r"^\d{4}-\d\d-\d\dT")
         self.assertIsNone(epoch["ended_time"])
+
+    def test_the_page_and_history_list_the_same_branches_and_each_restores_its_state(self):
+        self.cluster.run("volume", "create", "forked")
+        self.cluster.run("sql", "forked", "-c", "create table visits(who text)")
+        commits: dict[str, Any] = {}
+
+        def commit(who: str) -> None:
+            self.cluster.run("sql", "forked", "-c", f"insert into visits values ('{who}')")
+            lsn = self.cluster.json("history", "forked")["vdl"]
+            commits[who] = self.cluster.json("backtrack", "forked", "--to", lsn, "--dry-run")["would_fork_at"]
+
+        for who, then_back_to in (("base", None), ("a", "base"), ("b", None), ("c", "a"), ("d", "base")):
+            commit(who)
+            if then_back_to:
+                self.cluster.run("backtrack", "forked", "--to", commits[then_back_to]["lsn"])
+        self.cluster.run("clone", "forked", "of-b", "--at", commits["b"]["lsn"])
+        history = self.cluster.json("history", "forked")
+        expected = [(commits[last]["lsn"], commits[oldest]["time"], commits[last]["time"])
+                    for oldest, last in ("ad", "bc")]
+        self.assertEqual([(row["last_lsn"], row["first_time"], row["last_time"]) for row in history["branches"]],
+                         expected)
+        self.assertEqual(history["clones"][0]["forked_at_time"], commits["b"]["time"])
+        self.assertRegex(self.cluster.run("history", "forked"), rf"(?s){expected[0][2]}.*--to {expected[0][0]}\b")
+
+        console = self.console("forked")
+        told = first(console, "history", lambda data: data["complete"])
+        self.assertEqual([(row["last_lsn"], row["t0"], row["t1"]) for row in told["branches"]],
+                         [(lsn, millis(oldest), millis(last)) for lsn, oldest, last in expected])
+        self.assertEqual(told["epochs"][-1]["from"]["t"], millis(commits["b"]["time"]))
+        for row, names in zip(told["branches"], (["base", "a", "d"], ["base", "b", "c"])):
+            self.assertEqual(console.run("backtrack", "forked", "--to", str(row["last_lsn"]))["rc"], 0)
+            found = self.cluster.json("sql", "forked", "-c", "select who from visits")["results"][0]
+            self.assertEqual([visit["who"] for visit in found], names)
+
+    def test_an_expired_branch_leaves_the_page(self):
+        self.cluster.run("volume", "create", "brief")
+        self.cluster.run("sql", "brief", "-c", "create table visits(who text)")
+        empty = self.cluster.json("history", "brief")["vdl"]
+        self.cluster.run("sql", "brief", "-c", "insert into visits values ('hidden')")
+        self.cluster.run("backtrack", "brief", "--to", empty)
+        self.cluster.run("sql", "brief", "-c", "insert into visits values ('later')")
+        console = self.console("brief")
+        first(console, "history", lambda data: data["branches"])
+        self.cluster.run("volume", "retain", "brief", "--retention", "1s")
+        first(console, "history", lambda data: data["complete"] and not data["branches"])
+
+    def test_a_dry_run_tells_of_a_lost_quorum_also_if_the_writer_ends(self):
+        self.assertEqual(self.console().run("kill", "compute,n1,n2,n3", "--dry-run")["cost"]["breaks"], "writes")
 
     def test_two_consoles_have_their_own_ports_and_tokens_and_see_each_other(self):
         one, other = self.console(), self.console()

@@ -75,6 +75,7 @@ class SimulatedCluster:
         self.repaired = None
         self.seconds, self.commits, self.faults = [], [], []
         self.epochs = [self.new_epoch(options.volume, 1, "create", None)]
+        self.branches = []  # the most recently left first
         self.of_second = []  # the commits that were drawn since the last full second
         self.committed = 0.0
         self.workload = None  # when it started
@@ -116,7 +117,7 @@ class SimulatedCluster:
                        "address": self.served.get(name)} for name in clones]
 
     def history(self):
-        return {"volume": self.options.volume, "epochs": self.epochs}
+        return {"volume": self.options.volume, "epochs": self.epochs, "branches": self.branches}
 
     def second_at(self, time):
         return next((s for s in reversed(self.seconds) if s["t"] <= time), self.seconds[0] if self.seconds else None)

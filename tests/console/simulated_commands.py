@@ -29,11 +29,13 @@ class Commands:
 
     def run(self, argv, dry_run):
         answer = {"rc": 0, "argv": argv, "says": "", "cost": None, "undo": None}
+        dry_run = dry_run or "--dry-run" in argv
+        words = [word for word in argv if word not in ("--force", "--dry-run")]
         try:
             verb = self.verbs.get(argv[0] if argv else "")
             if verb is None:
                 raise Refused(f"the console does not run {' '.join(argv[:1])}. It runs {', '.join(self.verbs)}")
-            answer.update(verb([word for word in argv if word != "--force"], dry_run, "--force" in argv))
+            answer.update(verb(words, dry_run, "--force" in argv))
         except (Refused, IndexError, ValueError) as error:
             answer.update(rc=WRONG_USAGE, says=str(error))
         if not dry_run:
@@ -181,7 +183,7 @@ class Commands:
         if not dry_run:
             self.cluster.epochs = [e for e in self.cluster.epochs if e["volume"] != argv[2]]
             self.cluster.tell_history()
-        return {"says": f"volume {argv[2]} is dropped"}
+        return {"says": "" if dry_run else f"volume {argv[2]} is dropped"}
 
     def backtrack(self, argv, dry_run, _force):
         cluster, lsn = self.cluster, int(option(argv, "--to"))
@@ -192,6 +194,9 @@ class Commands:
         hidden, end = round(cluster.rows) - then["rows"], cluster.lsn
         if not dry_run:
             cluster.rows = float(then["rows"])
+            left = {"epoch": cluster.epoch["epoch"], "last_lsn": end, "t0": then["t"], "t1": cluster.now,
+                    "from": {"t": then["t"], "lsn": lsn}}
+            cluster.branches = [left, *(branch for branch in cluster.branches if branch["last_lsn"] != lsn)]
             cluster.begin_epoch("backtrack", self.place(then["epoch"], then["t"], lsn))
         return {"says": f"volume {argv[1]} backtracked to LSN {grouped(lsn)} in 7 ms; what was left is kept",
                 "cost": cost(f"hides {grouped(hidden)} rows, which stay on a branch"),

@@ -1,4 +1,4 @@
-"""Faults: their cost is there before the click, what stops writes asks twice, and undo ends them."""
+"""Faults: their cost is there before the click, what stops writes asks first, and undo ends them."""
 from harness import browser
 import page_case
 import simulated_cluster
@@ -25,9 +25,9 @@ class Faults(page_case.PageCase):
         self.page.press("c")
         self.page.expect(browser.KILL, "writes stop, reads continue: 3 of 6 nodes remain")
         self.page.press("k")
-        self.page.expect(browser.KILL, "Press again to do it")
+        self.page.expect("#confirm-command", "hexad kill az:c --force")
         self.assertEqual(self.state("n5"), "up")
-        self.page.press("k")
+        self.page.press("y")
         self.page.expect('[data-target="n5"] span', "down")
         self.page.expect("#verdict", "Writes have stopped")
         self.page.expect("#mode", "read-only")
@@ -37,14 +37,14 @@ class Faults(page_case.PageCase):
         self.page.expect("#repair", "The last repair")
         self.page.expect_hidden("#undo")
 
-    def test_wipes_a_node_after_asking_twice_and_shows_how_it_fills(self):
+    def test_wipes_a_node_after_asking_and_shows_how_it_fills(self):
         server = self.open_shared()
         self.page.press("6")
         self.page.expect(WIPE, "writes continue: 5 of 6 nodes remain")
         self.page.press("e")
-        self.page.expect(WIPE, "Its disk is erased")
+        self.page.expect("#confirm", "its disk is erased")
         self.assertIsNone(server.cluster.node("n6").filling)
-        self.page.press("e")
+        self.page.press("y")
         self.page.expect('[data-target="n6"] span', "rebuilding")
         self.page.expect(".node.filling .log span", "%")
         self.page.expect("#repair", "n6 gets 1 of 1 PG")
@@ -58,7 +58,9 @@ class Faults(page_case.PageCase):
         self.page.expect("#repair", "n3 has a slow disk")
         self.page.press("6")
         self.page.expect(WIPE, "Not from this page: writes stop")
-        self.page.press("e", "e")
+        self.page.press("e", "Escape", "/", *"wipe n6", "Enter")
+        self.page.expect("#confirm", "not from this page")
+        self.page.press("y", "Escape")
         self.assertIsNone(server.cluster.node("n6").filling)
 
     def test_injects_and_heals_faults_with_the_mouse_alone(self):
@@ -72,8 +74,8 @@ class Faults(page_case.PageCase):
         self.page.expect(browser.KILL, "writes stop")
         self.assertNotIn("n3", self.page.text("#menu-items"))
         self.page.click(browser.KILL)
-        self.page.expect(browser.KILL, "Press again to do it")
-        self.page.click(browser.KILL)
+        self.page.expect("#confirm", "Cut n1?")
+        self.page.click("#confirm-yes")
         self.page.expect('[data-target="n1"] span', "cut off")
         self.page.click("#heal")
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
@@ -86,7 +88,7 @@ class Faults(page_case.PageCase):
             self.page.press("c")
             self.page.expect(browser.KILL, "writes stop")
             self.page.hold(key, code)
-            self.assertIn("Press again to do it", self.page.text(browser.KILL))
+            self.page.expect("#confirm", "Kill zone c?")
             self.page.press("Escape")
         self.assertEqual(server.cluster.node("n5").state, "up")
 
@@ -120,6 +122,8 @@ class Faults(page_case.PageCase):
         self.page.press("w")
         self.page.expect(browser.KILL, f"until the next writer opens epoch {following}")
         self.page.press("k")
+        self.page.expect("#confirm", "Kill writer?")
+        self.page.press("y")
         self.page.expect("#writer", "down")
         self.page.expect("#verdict", "no writer runs")
         self.page.press("u")

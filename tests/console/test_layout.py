@@ -100,12 +100,13 @@ class Layout(page_case.PageCase):
             self.page.press("Escape")
         for keys, overlay, text in ((["3"], last_item, "writes continue"), (["v"], "#volumes", "127.0.0.1"),
                                     (["?"], "#help", "Keys"), (["l"], "#confirm", "workload"),
+                                    (["/", *"cut n1 n2,n3,n4,n5,n6,compute --force", "Enter"], "#confirm", "Cut n1?"),
                                     (["t", "Enter"], "#tour", "2 of 6")):
             with self.subTest(overlay=overlay):
                 self.page.press(*keys)
                 self.page.expect(overlay, text)
                 self.wait_until_all_fits()
-            self.page.press("Escape")
+            self.page.press("Escape", "Escape")
         self.check_that_an_overlap_is_found()
 
     def check_that_an_overlap_is_found(self):

@@ -1,4 +1,5 @@
 """Looking at the past, clones, going back, and returning."""
+import datetime
 import unittest.mock
 
 import page_case
@@ -31,7 +32,7 @@ class Travel(page_case.PageCase):
         self.page.expect("#past-title", "Now")
         self.page.expect("#epoch", str(epoch + 1))
         self.assertEqual(server.cluster.epoch["from"]["lsn"], second["lsn"])
-        self.page.expect("#kept", " hidden at ")
+        self.page.expect("#kept", "As of ")
 
         self.page.tab_to("Return")
         self.page.press("Enter")
@@ -72,11 +73,34 @@ class Travel(page_case.PageCase):
         server = self.open(change=stand_in.make_eventful)
         self.page.tab_to("Drop")
         self.page.press("Enter")
-        self.page.expect("#kept", "Delete its data?")
+        self.page.expect("#confirm", "Drop clone dev?")
         self.assertIn("dev", [epoch["volume"] for epoch in server.cluster.epochs])
-        self.page.press("Enter")
+        self.page.press("y")
         self.page.expect("#said", "volume dev is dropped")
         self.page.wait("dev is gone", lambda: "dev cloned" not in self.page.text("#kept"))
+
+    def test_dates_each_row_by_its_data(self):
+        def at(hour, minute, second):
+            return int(datetime.datetime.now().replace(hour=hour, minute=minute, second=second).timestamp() * 1000)
+
+        def branch(last_lsn, first, last):
+            return {"epoch": 1, "last_lsn": last_lsn, "t0": first, "t1": last, "from": {"t": first, "lsn": 1}}
+
+        long_ago = int(datetime.datetime(2020, 3, 4, 5, 6, 7).timestamp() * 1000)
+        told = {"branches": [branch(3000, at(0, 1, 0), at(0, 1, 33)), branch(2000, long_ago, long_ago),
+                             branch(1000, None, None)],
+                "epochs": [epoch(1, "create", 0, None),
+                           epoch(1, "clone", at(0, 0, 40), None, (1, at(0, 0, 20)), "dev")]}
+        self.open(edit=lambda name, data: data | told if name == "history" else data)
+        self.page.expect("#kept", "dev")
+        self.assertEqual(self.page.text("#kept").replace("\xa0", " ").splitlines(), [
+            "As of 00:01:33, left last", "Return", "33 seconds hidden, LSN 3,000",
+            "dev cloned as of 00:00:20", "Drop",
+            "As of Mar 4, 2020, 05:06:07", "Return", "under a second hidden, LSN 2,000",
+            "As of LSN 1,000", "Return"])
+        self.page.click("#kept .branch button")
+        self.page.expect("#confirm", "It returns to the branch as of 00:01:33")
+        self.assertEqual(self.page.text("#confirm-command"), "hexad backtrack main --to 3000")
 
     def test_slider_says_where_it_is(self):
         self.open_shared()
@@ -122,14 +146,12 @@ class Travel(page_case.PageCase):
         self.page.expect_hidden("#menu")
 
 
-READ_TREE = """const [epochs, done] = arguments;
+READ_TREE = """const [epochs, branches, done] = arguments;
 import('/epoch_tree.js').then(({readTree}) => {
-  const {line, branches, clones} = readTree(epochs, 'main');
-  const forkOf = fork => [fork.epoch, fork.branch?.epoch ?? null];
+  const {line, clones} = readTree({epochs, branches}, 'main');
   done({
     line: line.map(epoch => epoch.epoch),
-    branches: branches.map(branch => [branch.epoch, branch.start, branch.end, branch.lastLsn, forkOf(branch.fork)]),
-    clones: clones.map(clone => [clone.volume, forkOf(clone.fork)]),
+    clones: clones.map(({volume, fork}) => [volume, [fork.epoch, fork.branch?.epoch ?? null]]),
   });
 })"""
 
@@ -141,31 +163,28 @@ def epoch(number, how, t0, t1, parent=None, volume="main"):
 
 
 class Tree(page_case.PageCase):
-    def read(self, *epochs):
-        return self.page.driver.execute_async_script(READ_TREE, epochs)
+    def read(self, *epochs, hidden=()):
+        """`hidden`: the last epoch of each branch."""
+        return self.page.driver.execute_async_script(READ_TREE, epochs, [{"epoch": number} for number in hidden])
 
     def test_tells_what_is_visible_from_what_was_left(self):
         self.open_shared()
         first, second = epoch(1, "create", 0, 100), epoch(2, "backtrack", 100, 200, (1, 60))
         restarted = epoch(2, "restart", 100, 200, (1, 100))
         farther = epoch(3, "backtrack", 200, None, (1, 30))
-        self.assertEqual(self.read(), {"line": [], "branches": [], "clones": []})
-        self.assertEqual(self.read(first, restarted), {"line": [1, 2], "branches": [], "clones": []})
-        self.assertEqual(self.read(first, restarted, farther)["branches"], [[2, 30, 200, 200, [1, None]]])
-        # The second branch hangs from the first.
-        self.assertEqual(self.read(first, second, farther),
-                         {"line": [1, 3], "clones": [],
-                          "branches": [[1, 30, 100, 100, [1, None]], [2, 100, 200, 200, [1, 1]]]})
+        self.assertEqual(self.read(), {"line": [], "clones": []})
+        self.assertEqual(self.read(first, restarted), {"line": [1, 2], "clones": []})
+        self.assertEqual(self.read(first, second, farther, hidden=(2, 1)), {"line": [1, 3], "clones": []})
         # Returned to the end of epoch 1, which has a clone of epoch 2 beside it.
         back = epoch(4, "backtrack", 300, None, (1, 100))
         clone = epoch(1, "clone", 310, None, (2, 150), volume="dev")
-        self.assertEqual(self.read(first, second, {**farther, "t1": 300, "last_lsn": 300}, back, clone),
-                         {"line": [1, 4], "clones": [["dev", [2, 2]]],
-                          "branches": [[2, 100, 200, 200, [1, None]], [3, 200, 300, 300, [1, None]]]})
+        self.assertEqual(self.read(first, second, {**farther, "t1": 300, "last_lsn": 300}, back, clone, hidden=(3, 2)),
+                         {"line": [1, 4], "clones": [["dev", [2, 2]]]})
         # A clone's epoch 1 is not the epoch 1 of this volume.
         child = epoch(1, "clone", 110, None, (1, 60), volume="dev")
         nested = {**child, "volume": "lab", "from": {"volume": "dev", "epoch": 1, "t": 120, "lsn": 70}}
-        self.assertEqual(self.read(first, second, child, nested)["clones"], [["dev", [1, None]], ["lab", [1, None]]])
+        self.assertEqual(self.read(first, second, child, nested, hidden=(1,))["clones"],
+                         [["dev", [1, None]], ["lab", [1, None]]])
 
 
 class Tour(page_case.PageCase):

@@ -19,6 +19,8 @@ class Services(page_case.PageCase):
         self.page.expect("#kept", "127.0.0.1:7083")
         self.assertEqual(self.page.value("#command"), "hexad postgres dev")
         self.page.click("#kept .clone div button")
+        self.page.expect("#confirm", "Stop PostgreSQL on volume dev?")
+        self.page.press("y")
         self.page.expect("#kept", "Start PostgreSQL")
         self.assertEqual(server.cluster.served, {})
 

@@ -3,7 +3,7 @@ import {confirm} from './confirm.js';
 import {byId, setClass, setText} from './dom.js';
 import {commandText} from './format.js';
 import {mayAct, model} from './model.js';
-import {questionFor} from './questions.js';
+import {needsDryRun, questionFor} from './questions.js';
 import {changed, drawOn} from './redraw.js';
 import {run} from './server.js';
 
@@ -24,34 +24,57 @@ export function say({rc, says, next = ''}) {
   setClass(byId('said'), 'bad', rc !== 0);
 }
 
-// Returns whether it was done. `chosen` is the timeline's moment, for a command that uses it.
-export async function act(argv, chosen = null) {
-  const question = mayAct() && !isRunning && questionFor(argv, chosen);
-  if (question && !await confirm({...question, command: question.yes ? commandText(argv) : ''})) return false;
-  if (isRunning) {
-    say({rc: 1, says: `${commandText(argv)} was not run: the last command still runs.`});
-    return false;
-  }
-  if (!mayAct()) {
-    say({rc: 1, says: model.hello?.look ? LOOKS_ONLY : 'Nothing was done: the console does not answer.'});
-    return false;
-  }
+// If not, it says why.
+function canRun(argv) {
+  if (!isRunning && mayAct()) return true;
+  const idle = model.hello?.look ? LOOKS_ONLY : 'Nothing was done: the console does not answer.';
+  say({rc: 1, says: isRunning ? `${commandText(argv)} was not run: the last command still runs.` : idle});
+  return false;
+}
+
+// The server's response; null if it refused the request, which is then shown.
+async function send(argv, {isDry = false} = {}) {
+  if (!canRun(argv)) return null;
   isRunning = true;
   setClass(byId('command-line'), 'running', true);
   showCommand(argv);
-  say({rc: 0, says: 'running'});
+  say({rc: 0, says: isDry ? 'checking the effect' : 'running'});
   try {
-    const answer = await run(argv);
-    model.ran = answer;
-    changed('ran', {soon: true});
-    return answer.rc === 0;
+    return await run(isDry ? [...argv, '--dry-run'] : argv, {dryRun: isDry});
   } catch (error) {
     say({rc: 1, says: error.message, next: error.next});
-    return false;
+    return null;
   } finally {
     isRunning = false;
     setClass(byId('command-line'), 'running', false);
   }
+}
+
+// The command that the user agreed to, or that needs no confirmation; otherwise null.
+async function agreedCommand(argv, chosen) {
+  if (argv.includes('--dry-run')) return argv;
+  let dryRun = null;
+  if (needsDryRun(argv)) {
+    dryRun = await send(argv, {isDry: true});
+    if (dryRun?.rc) say(dryRun);
+    if (dryRun?.rc !== 0) return null;
+    say({rc: 0, says: ''});
+  }
+  const question = questionFor(argv, {chosen, dryRun});
+  if (!question) return argv;
+  const agreed = question.argv ?? argv;
+  return await confirm({...question, command: question.yes ? commandText(agreed) : ''}) ? agreed : null;
+}
+
+// The only way to run a command, so that no button or key bypasses its question. Returns whether it was done.
+// `chosen` is the timeline's moment, for a command that uses it.
+export async function act(argv, chosen = null) {
+  const agreed = canRun(argv) && await agreedCommand(argv, chosen);
+  const answer = agreed && await send(agreed);
+  if (!answer) return false;
+  model.ran = answer;
+  changed('ran', {soon: true});
+  return answer.rc === 0;
 }
 
 export function undo() {

@@ -6,7 +6,7 @@ const NEEDS_TEST_CLUSTER = 'Only in a test cluster: hexad up --faults';
 const DISK_DELAY = '50ms';
 
 // {key, name, argv, known: what it does if that needs no asking, reason: why it cannot be done,
-//  deletes: it is asked twice, and never forced}
+//  deletes: it is never forced}
 const action = (key, name, argv, more = {}) => ({key, name, argv, known: null, reason: null, ...more});
 
 // The writer is the compute, a bench or a mount.

@@ -6,6 +6,7 @@ const grouped = new Intl.NumberFormat('en');
 export const isKnown = value => value !== null && value !== undefined && !Number.isNaN(value);
 export const number = value => (isKnown(value) ? grouped.format(Math.round(value)) : DASH);
 export const compact = new Intl.NumberFormat('en', {notation: 'compact'}).format;
+export const capitalized = text => `${text[0].toUpperCase()}${text.slice(1)}`;
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 // Microseconds as milliseconds, with two digits that count.
@@ -28,11 +29,21 @@ export function clock(time) {
   return [date.getHours(), date.getMinutes(), date.getSeconds()].map(part => String(part).padStart(2, '0')).join(':');
 }
 
+// Names the state after a commit by the commit's time, with the date unless that is today.
+export function asOf({t, lsn}) {
+  if (!isKnown(t)) return `as of LSN\xa0${number(lsn)}`;
+  const date = new Date(t);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return `as of ${isToday ? '' : `${date.toLocaleDateString('en', {dateStyle: 'medium'})}, `}${clock(t)}`;
+}
+
 export function duration(ms) {
   const seconds = Math.round(ms / 1000);
   if (seconds < 90) return count(seconds, 'second');
   return seconds < 5400 ? count(Math.round(seconds / 60), 'minute') : count(Math.round(seconds / 3600), 'hour');
 }
+
+export const span = ms => (ms < 1000 ? 'under a second' : duration(ms));
 
 export const ordinal = rank => ['1st', '2nd', '3rd'][rank - 1] ?? `${rank}th`;
 

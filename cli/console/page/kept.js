@@ -1,24 +1,16 @@
 // The clones of the volume, and the branches that one can return to. The other volumes are named below them.
 import {act, showCommand} from './commands.js';
 import {byId, make} from './dom.js';
-import {clock, duration, number, serverName} from './format.js';
+import {asOf, capitalized, isKnown, number, serverName, span} from './format.js';
 import {mayAct, model, volumeNamed} from './model.js';
 import {drawOn} from './redraw.js';
 import {currentTree} from './tree.js';
 
 const MOST = 200;
 
-// A button for a command. What cannot be undone asks once more.
-function commandButton(text, argv, question = null) {
-  let isSure = question === null;
-  const press = ({currentTarget: button}) => {
-    if (isSure) return act(argv);
-    isSure = true;
-    button.textContent = question;
-    return null;
-  };
+function commandButton(text, argv) {
   const point = () => showCommand(argv);
-  const events = {onclick: press, onfocus: point, onmouseenter: point};
+  const events = {onclick: () => act(argv), onfocus: point, onmouseenter: point};
   return make('button', {class: 'button', disabled: !mayAct(), ...events}, text);
 }
 
@@ -32,17 +24,19 @@ function cloneServer(name) {
   return make('div', {}, make('code', {}, address), engine ? commandButton('Stop', [engine, name, '--stop']) : null);
 }
 
-function cloneItem({volume, start, fork}) {
-  const when = start ? clock(start) : `at LSN ${number(fork.lsn)}`;  // its first commit dates it
+function cloneItem({volume, fork}) {
   const link = make('a', {href: `?volume=${encodeURIComponent(volume)}`}, volume);
-  return make('li', {class: 'clone'}, make('i'), make('span', {}, link, ` cloned ${when}`),
-              commandButton('Drop', ['volume', 'drop', volume, '--force'], 'Delete its data?'), cloneServer(volume));
+  return make('li', {class: 'clone'}, make('i'), make('span', {}, link, ` cloned ${asOf(fork)}`),
+              commandButton('Drop', ['volume', 'drop', volume, '--force']), cloneServer(volume));
 }
 
-function branchItem(branch) {
-  const back = commandButton('Return', ['backtrack', model.hello.volume, '--to', String(branch.lastLsn)]);
-  const name = make('b', {}, duration(branch.end - branch.start));
-  return make('li', {}, make('i'), make('span', {}, name, ` hidden at ${clock(branch.end)}`), back);
+function branchItem({start, end, lastLsn}, isLeftLast) {
+  const back = commandButton('Return', ['backtrack', model.hello.volume, '--to', String(lastLsn)]);
+  const date = capitalized(asOf({t: end, lsn: lastLsn}));
+  const name = make('span', {}, make('b', {}, date), isLeftLast ? ', left last' : '');
+  const extent = isKnown(start) && isKnown(end) && `${span(end - start)} hidden`;
+  const detail = [extent, isKnown(end) && `LSN\xa0${number(lastLsn)}`].filter(Boolean).join(', ');
+  return make('li', {class: 'branch'}, make('i'), name, back, detail ? make('div', {class: 'note'}, detail) : null);
 }
 
 function otherVolumes() {
@@ -58,10 +52,10 @@ drawOn(['history', 'hello', 'volumes', 'connection'], () => {
   if (!model.hello) return;
   const {clones, branches} = currentTree();
   const items = [
-    ...clones.map(clone => ({since: clone.start ?? clone.fork.t, makeItem: () => cloneItem(clone)})),
-    ...branches.map(branch => ({since: branch.end, makeItem: () => branchItem(branch)})),
+    ...branches.map((branch, index) => ({t: branch.end, makeItem: () => branchItem(branch, index === 0)})),
+    ...clones.map(clone => ({t: clone.fork.t, makeItem: () => cloneItem(clone)})).reverse(),
   ];
-  const newest = items.sort((a, b) => b.since - a.since).slice(0, MOST);
+  const newest = items.sort((a, b) => b.t - a.t).slice(0, MOST);
   const list = byId('kept');
   const hadFocus = list.contains(document.activeElement);
   list.replaceChildren(...newest.map(item => item.makeItem()), ...[otherVolumes()].filter(Boolean));

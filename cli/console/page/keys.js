@@ -67,7 +67,7 @@ function takeKey(event) {
   return /^[a-z]$/.test(key) && openTarget(`az:${key}`);
 }
 
-// A key that is held moves on, and does nothing else again: a question that asks twice needs two presses.
+// A key that is held moves on, and does nothing else again: it must not answer the question that it opened.
 function mayRepeat({key}) {
   if (document.activeElement === byId('command')) return key !== 'Enter';
   return /^(Arrow|Page|Tab$)/.test(key);

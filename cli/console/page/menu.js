@@ -1,8 +1,8 @@
 // The menu of a target or of a kind of fault: each command with its cost, which the server's dry run tells. None can
-// be chosen before its cost is there, and one that stops writes or deletes data asks twice.
+// be chosen before its cost is there. This is only a preview: act() asks before a command that does harm.
 import {LOOKS_ONLY, act, showCommand} from './commands.js';
 import {byId, make, setClass, setText} from './dom.js';
-import {bytes, targetName} from './format.js';
+import {bytes, commandText, targetName} from './format.js';
 import {actionsFor, actionsNamed, nodesOf} from './faults.js';
 import {model} from './model.js';
 import {run} from './server.js';
@@ -15,7 +15,7 @@ const FAULTS = {
   Wipe: 'erase a disk; its peers rebuild it',
 };
 const menu = byId('menu');
-let items = [];  // {action, button, cost: {text, bad, breaks}, isSure}
+let items = [];  // {action, button, cost: {text, bad, breaks}}
 let opener = null;
 
 export const isMenuOpen = () => !menu.hidden;
@@ -28,32 +28,22 @@ export function closeMenu() {
   showCommand(null);
 }
 
-const argvOf = ({action, cost}) => (cost?.breaks && !action.deletes ? [...action.argv, '--force'] : action.argv);
-
 function point(item) {
-  showCommand(argvOf(item));
-  setText(byId('menu-command'), `hexad ${argvOf(item).join(' ')}`);
+  showCommand(item.action.argv);
+  setText(byId('menu-command'), commandText(item.action.argv));
 }
 
 function choose(item) {
   item.button.focus();
   if (!item.cost || item.action.reason) return;
-  if ((item.cost.breaks || item.action.deletes) && !item.isSure) {
-    item.isSure = true;
-    const warning = item.action.deletes ? `Its disk is erased; ${item.cost.text}` : item.cost.text.split(':')[0];
-    setText(item.button.lastChild, `${warning}. Press again to do it.`);
-    return;
-  }
-  const argv = argvOf(item);
   closeMenu();
-  act(argv);
+  act(item.action.argv);
 }
 
 function showCost(item, cost) {
   item.cost = cost;
   setText(item.button.lastChild, cost.text);
   setClass(item.button.lastChild, 'bad', cost.bad);
-  if (document.activeElement === item.button) point(item);
 }
 
 async function askCost(item) {
@@ -78,7 +68,7 @@ function makeItem(action) {
   const button = make('button', {role: 'menuitem', 'aria-disabled': action.reason ? 'true' : null},
                       action.key && make('kbd', {}, action.key.toUpperCase()), make('b', {}, action.name),
                       make('span', {}, action.reason ?? 'checking the effect'));
-  const item = {action, button, cost: null, isSure: false};
+  const item = {action, button, cost: null};
   button.addEventListener('focus', () => point(item));
   button.addEventListener('mouseenter', () => button.focus({preventScroll: true}));
   button.addEventListener('click', () => choose(item));

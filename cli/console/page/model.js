@@ -13,6 +13,7 @@ export const model = {
   volumes: [],   // {name, writer, address, clone_engine}
   faults: [],
   epochs: [],
+  branches: [],  // hidden ones, the most recently left first
   ran: null,     // the last command that somebody ran
   connection: {live: false, since: Date.now(), refused: null},
 };
@@ -62,6 +63,7 @@ const handlers = {
   },
   history(history) {
     model.epochs = history.epochs;
+    model.branches = history.branches;
   },
   ran(ran) {
     model.ran = ran;

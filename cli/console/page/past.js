@@ -41,7 +41,9 @@ export function moment() {
   const volume = model.state?.volume;
   if (at === null) return {t: null, lsn: volume?.vdl ?? null, rows: volume?.rows ?? last?.rows ?? null, error: null};
   if (asked === at) return found;
-  return {rows: null, lsn: null, error: null, ...secondAt(model.seconds, at), t: at};
+  // Only the server knows whether a backtrack has changed the state in an idle second.
+  const second = secondAt(model.seconds, at);
+  return {rows: null, error: null, ...second, lsn: second?.commits > 0 ? second.lsn : null, t: at};
 }
 
 // A query that finds more than a number.

@@ -2,7 +2,7 @@
 // hang from it.
 import {fill, write} from './canvas.js';
 import {readTree} from './epoch_tree.js';
-import {duration, number} from './format.js';
+import {isKnown, number, span} from './format.js';
 import {model} from './model.js';
 import {drawOn} from './redraw.js';
 import {colors, fonts} from './theme.js';
@@ -14,7 +14,7 @@ const LABEL_MS_PER_MINUTE = 9000;  // room for a branch's label, by minutes of t
 let tree = {line: [], branches: [], clones: []};
 let laneOf = new Map();  // of what hangs from the line
 
-drawOn(['history', 'hello'], () => { tree = readTree(model.epochs, model.hello?.volume); });
+drawOn(['history', 'hello'], () => { tree = readTree(model, model.hello?.volume); });
 
 export const currentTree = () => tree;
 
@@ -22,8 +22,8 @@ export const currentTree = () => tree;
 function packLanes(from, minutes) {
   const freeAt = [];
   laneOf = new Map();
-  for (const branch of tree.branches.filter(({end}) => end > from)) {
-    const lane = freeAt.findIndex(free => free < branch.start);
+  for (const branch of tree.branches.filter(({end}) => end > from).sort((a, b) => a.fork.t - b.fork.t)) {
+    const lane = freeAt.findIndex(free => free < branch.fork.t);
     const index = lane < 0 ? freeAt.length : lane;
     freeAt[index] = branch.end + LABEL_MS_PER_MINUTE * minutes;
     laneOf.set(branch, index);
@@ -86,20 +86,24 @@ function drawEpochs(axis, line, labels) {
 function drawBranch(axis, branch, yOf, labels) {
   const {context, left, right, x} = axis;
   const y = yOf(branch);
-  const [start, end] = [x(branch.start), x(branch.end)];
-  if (branch.fork && branch.fork.t > axis.from) drawFork(axis, branch.fork, yOf, y, 'dim');
+  const [start, end] = [x(branch.start ?? 0), x(branch.end)];
+  const hasFork = branch.fork.t > axis.from;
+  const bend = hasFork ? x(branch.fork.t) + 8 : left;
+  if (hasFork) drawFork(axis, branch.fork, yOf, y, 'dim');
+  if (start > bend) fill(context, 'dim', bend, y - 0.5, start - bend, 1);  // up to its first commit
   context.setLineDash([5, 3]);
   context.beginPath();
-  context.moveTo(branch.start > axis.from ? Math.min(start + 6, end) : left, y);
+  context.moveTo(Math.min(Math.max(start, bend), end), y);
   context.lineTo(end, y);
   context.strokeStyle = colors.mid;
   context.lineWidth = 2;
   context.stroke();
   context.setLineDash([]);
   drawRing(context, end, y, 'mid', 3.5);
-  const text = `${duration(branch.end - branch.start)}, kept`;
-  const fits = end + context.measureText(text).width + 12 < right;
-  labels.push([text, fits ? end + 9 : x(branch.fork?.t ?? branch.start) - 6, y + 4, {align: fits ? 'left' : 'right'}]);
+  const text = isKnown(branch.start) ? `${span(branch.end - branch.start)}, kept` : 'kept';
+  const width = context.measureText(text).width;
+  if (end + width + 12 < right) labels.push([text, end + 9, y + 4, {}]);
+  else labels.push([text, Math.max(left, bend - 14 - width), y + 4, {}]);
 }
 
 function drawClone(axis, clone, yOf, labels) {

@@ -123,9 +123,9 @@ TEST_F(CommandRunnerTest, ADryRunSaysItsCostAndChangesNothing) {
 
 TEST_F(CommandRunnerTest, ForceWorksOnlyForAMinuteAfterADryRunOfTheSameCommand) {
   EXPECT_THAT(Run({"kill", "az:b", "--force"}).dump(), HasSubstr("was not asked"));
-  Run({"kill", "az:a"}, /*dry_run=*/true);
+  Run({"kill", "az:a", "--dry-run"});
   EXPECT_THAT(Run({"kill", "az:b", "--force"}).dump(), HasSubstr("was not asked"));
-  Run({"kill", "az:b"}, /*dry_run=*/true);
+  Run({"kill", "az:b", "--dry-run"});
   now_ += CommandRunner::kConsent;
   EXPECT_EQ(Run({"kill", "az:b", "--force"})["rc"], 0);
   now_ += std::chrono::seconds(1);
@@ -137,15 +137,22 @@ TEST_F(CommandRunnerTest, ForceWorksOnlyForAMinuteAfterADryRunOfTheSameCommand) 
 
 TEST_F(CommandRunnerTest, AWipeNeedsItsDryRunAndDoesNotWaitForTheFilling) {
   EXPECT_THAT(Run({"wipe", "n3"}).dump(), HasSubstr("was not asked"));
-  Run({"wipe", "n3"}, /*dry_run=*/true);
+  Run({"wipe", "n3", "--dry-run"});
   EXPECT_EQ(Run({"wipe", "n3"})["rc"], 0);
   EXPECT_THAT(ran_, ElementsAre(ElementsAre("wipe", "n3", "--dry-run"),
                                 ElementsAre("wipe", "n3", "--no-wait")));
 }
 
+TEST_F(CommandRunnerTest, AMenusPreviewIsNoConsent) {
+  Run({"kill", "n1"}, /*dry_run=*/true);
+  EXPECT_THAT(Run({"kill", "n1", "--force"}).dump(), HasSubstr("was not asked"));
+  Run({"wipe", "n1"}, /*dry_run=*/true);
+  EXPECT_THAT(Run({"wipe", "n1"}).dump(), HasSubstr("was not asked"));
+}
+
 TEST_F(CommandRunnerTest, ADryRunThatFailedIsNoConsent) {
   end_.status = control::WrongUsage({"there is no target 'n9' here", "", ""});
-  EXPECT_EQ(Run({"kill", "n9"}, /*dry_run=*/true)["rc"], 2);
+  EXPECT_EQ(Run({"kill", "n9", "--dry-run"})["rc"], 2);
   EXPECT_THAT(Run({"kill", "n9", "--force"}).dump(), HasSubstr("was not asked"));
 }
 
@@ -170,6 +177,8 @@ TEST_F(CommandRunnerTest, UndoLeavesACloneThatWasWrittenTo) {
   const auto undo = Run({"clone", "main", "lab"})["undo"].get<Words>();
   ++clone_.vdl;
   EXPECT_THAT(Run(undo).dump(), HasSubstr("to override: hexad volume drop lab --force"));
+  EXPECT_THAT(Run({"volume", "drop", "lab", "--force"}).dump(), HasSubstr("was not asked"));
+  Run({"volume", "drop", "lab", "--dry-run"});
   EXPECT_EQ(Run({"volume", "drop", "lab", "--force"})["rc"], 0);
 }
 
