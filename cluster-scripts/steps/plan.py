@@ -104,13 +104,14 @@ def next_step(pending: Sequence[str], seconds_left: float, seconds_of: Callable[
               background: Collection[str] = ()) -> str | None:
     """The first step that is required or fits. A build starts only if a step that needs it fits as well.
 
-    A step whose build is still in the background lets the others go first.
+    A step whose build is still in the background lets the short ones go first. Long ones would use up its time.
     """
     def waits(step: str) -> bool:
         return any(build in background and build in pending for build in builds_for(step))
 
     needed = {build for step in pending for build in builds_for(step)}
-    for step in sorted(pending, key=waits):
+    deferred = LONG_KINDS if any(map(waits, pending)) else ()
+    for step in sorted(pending, key=lambda step: waits(step) or kind_of(step) in deferred):
         if step in REQUIRED:
             return step
         if step not in needed:

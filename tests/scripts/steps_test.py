@@ -76,7 +76,8 @@ class Time(unittest.TestCase):
     def test_other_steps_run_while_a_build_is_in_the_background(self):
         def first_of(*pending):
             return plan.next_step(pending, 10, lambda step: 1, background=["build-asan"])
-        self.assertEqual(first_of("build-asan", "a.asan", "a.slow"), "a.slow")
+        self.assertEqual(first_of("build-asan", "a.asan", "a.slow", "b.second"), "b.second")
+        self.assertEqual(first_of("build-asan", "a.asan", "a.slow"), "build-asan")
         self.assertEqual(first_of("build-asan", "a.asan"), "build-asan")
         self.assertEqual(first_of("a.asan", "a.slow"), "a.asan")
 
