@@ -29,7 +29,7 @@ absl::Status SetProtection(const Session& session, const std::string& name, bool
   if (session.json) session.Print({{"name", name}, {"protected", is_protected}});
   session.Say(absl::StrCat(
       "volume ", name,
-      is_protected ? " is protected from drops, resets and backtracks" : " is not protected"));
+      is_protected ? " is protected from drops, resets and backtracks" : " is unprotected now"));
   return absl::OkStatus();
 }
 

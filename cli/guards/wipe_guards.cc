@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -61,12 +62,16 @@ bool MergeListedRegisters(const std::string& listing,
   return true;
 }
 
-absl::Status CheckNoneProtected(const std::vector<std::string>& names) {
+std::string ShortList(std::span<const std::string> names) {
   constexpr size_t kMaxShown = 5;
-  if (names.empty()) return absl::OkStatus();
-  const auto shown = static_cast<ptrdiff_t>(std::min(names.size(), kMaxShown));
-  std::string list = absl::StrJoin(names.begin(), names.begin() + shown, ", ");
+  std::string list = absl::StrJoin(names.first(std::min(names.size(), kMaxShown)), ", ");
   if (names.size() > kMaxShown) absl::StrAppend(&list, " and ", names.size() - kMaxShown, " more");
+  return list;
+}
+
+absl::Status CheckNoneProtected(const std::vector<std::string>& names) {
+  if (names.empty()) return absl::OkStatus();
+  const std::string list = ShortList(names);
   return control::Refused(
       {names.size() == 1 ? "volume " + list + " is protected"
                          : "volumes " + list + " are protected",
@@ -85,6 +90,22 @@ absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string
   }
   if (!backup->has_value()) return absl::OkStatus();
   return dry_run ? (*backup)->Check() : (*backup)->CatchUpAndCheck();
+}
+
+// Each check can take many seconds, so it stops at the first failure. The flag overrides all backups, so
+// the error names the remaining ones.
+absl::Status CheckBackupsOf(const launcher::Launcher& launcher, std::span<const std::string> names,
+                            bool dry_run) {
+  for (; !names.empty(); names = names.subspan(1)) {
+    absl::Status checked = CheckBackupOf(launcher, names.front(), dry_run);
+    if (checked.ok()) continue;
+    if (names.size() == 1 || absl::IsCancelled(checked)) return checked;
+    control::Story story = control::StoryOf(checked);
+    absl::StrAppend(&story.why, "; the backups of ", ShortList(names.subspan(1)),
+                    " may lack commits too");
+    return control::Failed(checked.code(), story);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -145,10 +166,7 @@ absl::Status AskWipeGuards(const launcher::Launcher& launcher, const std::string
   launcher::GuardChecks checks{guarded.status(), absl::OkStatus(), guarded.status()};
   if (guarded.ok()) {
     checks.protection = CheckNoneProtected(guarded->protected_names);
-    for (const std::string& name : guarded->backed_up) {
-      if (checks.backup.ok() && !overrides.backup)
-        checks.backup = CheckBackupOf(launcher, name, dry_run);
-    }
+    if (!overrides.backup) checks.backup = CheckBackupsOf(launcher, guarded->backed_up, dry_run);
   }
   return launcher::RefuseIfGuarded(what, checks, overrides);
 }

@@ -155,7 +155,7 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
     if (absl::Status wiped = launcher->dir().Wipe(); !wiped.ok()) return wiped;
     session.Say(absl::StrCat(session.dir, " wiped: data, logs and ports are gone"));
   } else if (!allowed.ok()) {
-    session.Say("data and ports are kept");
+    session.Say("data and ports are kept.  To start it again: " + control::Command({"up"}));
   } else if (running == 0) {
     session.Say("nothing was running");
   } else {

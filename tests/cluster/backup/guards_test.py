@@ -53,6 +53,8 @@ class GuardsTest(BackupCase):
         self.use_s3(bucket.endpoint)
         self.insert(1)
         self.back_up()
+        self.hexad("clone", "main", "other")
+        self.back_up("other")
         bucket.outage = error(503, "ServiceUnavailable")
         self.insert(2)
         with concurrent.futures.ThreadPoolExecutor() as pool:  # both wait for the store
@@ -60,12 +62,13 @@ class GuardsTest(BackupCase):
             self.assertIn("--ignore-backup", self.hexad("down", "--wipe", "--dry-run"))
             self.assertIn("may lack the last commits", drop.result())
         bucket.outage = error(403, "AccessDenied")
-        self.assert_refused("--ignore-backup", "down", "--wipe", "--ignore-protection")
+        refusal = self.assert_refused("--ignore-backup", "down", "--wipe", "--ignore-protection")
+        self.assertIn("the backups of other may lack commits too", refusal)
         self.assert_stopped_and_intact()
         self.hexad("up")
         self.assertEqual(self.rows("main"), [1, 2])
         self.hexad("volume", "drop", "main", "--force", "--ignore-backup")
-        self.assertEqual(self.volumes(), set())
+        self.assertEqual(self.volumes(), {"other"})
 
     def test_a_lost_object_blocks_a_snapshot_and_a_drop(self) -> None:
         self.insert(1)
