@@ -172,7 +172,9 @@ void VolumeHost::RecordBacktrack() {
   const backtrack::KnownPast past = PastOf(status);
   // A backtrack to the newest commit changes nothing, and leaves no branch.
   if (quorum::BranchLeftBy(past.history, status.epoch) == nullptr) return;
-  const CommitTime time(WallClock().value() + options_.clock_offset.micros());
+  // In whole milliseconds, so that the time which `hexad history` prints for the epoch leads into it.
+  const int64_t began_us = status.epoch_began.value_or(WallClock()).value() / 1'000 * 1'000;
+  const CommitTime time(began_us + options_.clock_offset.micros());
   RegisterClient registers(std::make_shared<GrpcNodeCalls>(nodes_));
   // The backtrack has happened. Without its time, a lookup that needs it is refused, and says why.
   RecordBacktrackTime(registers, past, time).IgnoreError();
