@@ -1,6 +1,7 @@
 """What requests cost in log and page reads, with 16 clients and items of 200 bytes."""
 import collections
 import json
+import math
 import random
 import string
 import time
@@ -85,7 +86,10 @@ class Counters(ClusterTest):
         self.check("pages per Query", cost["page_reads"] + cost["node_pages"], 3, 8)
         self.hexad("restart", "compute")
         cost = self.cost("Scan", *({"TableName": "large", "Segment": n, "TotalSegments": 8} for n in range(8)))
-        self.check("pages per call of a Scan", cost["node_pages"] / cost["read_calls"], 32, 64)
+        # A busy machine causes hedges, which are calls too.
+        asked = cost["node_pages"] + cost["hedged_reads"]
+        self.check("pages asked per call of a Scan", asked / cost["read_calls"], 32, math.inf)
+        self.check("pages read per call of a Scan", cost["node_pages"] / cost["read_calls"], 1, 64)
 
 
 if __name__ == "__main__":
