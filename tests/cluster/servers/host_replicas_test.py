@@ -1,5 +1,6 @@
 """Read replicas of PostgreSQL on three hosts."""
 import concurrent.futures
+import pathlib
 import time
 
 import psycopg2
@@ -8,6 +9,14 @@ from harness import main
 from harness.postgres import ask_column, connect, query
 from harness.servers import frozen
 from hosted import HOSTS, HostedTest
+
+
+def standby_mount_of(supervisor):
+    """Unless it is paused too, it may take the volume, and nobody reports its server."""
+    children = [int(pid) for task in pathlib.Path(f"/proc/{supervisor}/task").iterdir()
+                for pid in (task / "children").read_text().split()]
+    [mount] = [pid for pid in children if b"\0--standby\0" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()]
+    return mount
 
 
 class HostReplicasTest(HostedTest):
@@ -49,7 +58,8 @@ class HostReplicasTest(HostedTest):
         find = "SELECT to_regclass('undone')"
         with connect(self.at(host, port)) as session, concurrent.futures.ThreadPoolExecutor() as client:
             self.wait_for("the replica", lambda: ask_column(session, find)[0])
-            with frozen(self.candidates[host, "postgres"].pid):
+            supervisor = self.candidates[host, "postgres"].pid
+            with frozen(supervisor), frozen(standby_mount_of(supervisor)):
                 self.hexad("backtrack", "postgres", "--to", before)
                 late = client.submit(ask_column, session, find)
                 time.sleep(0.5)  # so that the query waits in the socket when the host resumes

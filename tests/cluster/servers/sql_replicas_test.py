@@ -242,8 +242,8 @@ class SqlReplicas(ClusterTest):
     def check_point_in_time_read_without_a_write_quorum(self):
         before, address = self.add_row_to_undo(), self.volume()["sql"]
         self.hexad("kill", "n1,n3,n5", "--force")
-        self.wait_for("the writer to notice", lambda: "READ_ONLY" in self.attempt(
-            "sql", "select hexad_lsn_at('-1s')").stderr)
+        self.wait_for("the writer to notice", lambda: "read-only" in self.attempt(
+            "sql", "select mode from hexad_status").stdout)
         with Session(address, f"main@{before}") as session:
             self.assertEqual(session.run("select n from u"), [1])
         self.hexad("up")
