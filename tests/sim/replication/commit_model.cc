@@ -8,6 +8,7 @@
 #include "quorum/base/prng.h"
 #include "quorum/log/boxcar.h"
 #include "quorum/log/compressed_payload.h"
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/reference.h"
 
 namespace hexad::sim {
@@ -64,6 +65,7 @@ void CommitModel::See(const Event& event) {
     timelines_[made->timeline].forked_at = made->forked_at;
   }
   if (const auto* persisted = std::get_if<BatchPersisted>(&event)) Count(*persisted);
+  if (const auto* started = std::get_if<NodeStarted>(&event)) Count(*started);
   See(kVolume, event);
 }
 
@@ -71,15 +73,37 @@ void CommitModel::Count(const BatchPersisted& persisted) {
   if (!confirming_copies_.has_value()) return;
   for (const auto& op : persisted.batch->ops) {
     const auto* put = std::get_if<storage_node::PutBoxcar>(&op);
-    if (put == nullptr) continue;
-    Timeline& timeline = timelines_[put->timeline];
-    std::set<NodeIndex>& disks = timeline.disks[put->first_lsn];
-    if (!disks.insert(persisted.node).second || std::ssize(disks) != *confirming_copies_) continue;
-    const quorum::Boxcar boxcar = quorum::DecodeBoxcar(put->bytes).value();
-    quorum::RecordCursor cursor(boxcar);
-    for (quorum::RecordView record; cursor.Next(record);)
-      timeline.on_enough_disks.insert(record.lsn);
+    if (put != nullptr) Count(persisted.node, put->timeline, put->first_lsn, put->bytes);
   }
+}
+
+// A write whose fsync a crash has interrupted may have reached the disk.
+void CommitModel::Count(const NodeStarted& started) {
+  if (!confirming_copies_.has_value() || started.disk == nullptr) return;
+  std::vector<std::pair<PgId, TimelineId>> logs;
+  (void)started.disk->ScanMeta("", [&](std::string_view key, std::string_view /*value*/) {
+    const auto name = storage_node::ParseMetaKey(key);
+    if (name.ok() && name->kind == storage_node::MetaKind::kPath)
+      logs.emplace_back(name->pg, name->timeline);
+  });
+  for (const auto& log : logs) {
+    (void)started.disk->ScanLog(log.first, log.second, Lsn::None(),
+                                [&](Lsn first, const BytesRef& bytes) {
+                                  Count(started.node, log.second, first, bytes);
+                                  return true;
+                                });
+  }
+}
+
+void CommitModel::Count(NodeIndex node, TimelineId id, Lsn first, const BytesRef& bytes) {
+  Timeline& timeline = timelines_[id];
+  std::set<NodeIndex>& disks = timeline.disks[first];
+  disks.insert(node);
+  if (std::ssize(disks) < confirming_copies_ || timeline.on_enough_disks.contains(first)) return;
+  const auto boxcar = quorum::DecodeBoxcar(bytes);
+  if (!boxcar.ok()) return;  // a fault has corrupted this copy
+  quorum::RecordCursor cursor(*boxcar);
+  for (quorum::RecordView record; cursor.Next(record);) timeline.on_enough_disks.insert(record.lsn);
 }
 
 bool CommitModel::IsOnEnoughDisks(const ModelCommit& commit) const {

@@ -97,6 +97,8 @@ class CommitModel {
   void Add(TimelineId id, const MtrIssued& issued);
   void Open(TimelineId id, const quorum::WriterStart& start);
   void Count(const BatchPersisted& persisted);
+  void Count(const NodeStarted& started);
+  void Count(NodeIndex node, TimelineId id, Lsn first, const BytesRef& bytes);
   bool IsOnEnoughDisks(const ModelCommit& commit) const;
 
   const std::optional<int> confirming_copies_;

@@ -23,7 +23,7 @@ struct SimCluster {
   std::vector<quorum::RosterNode> roster;
   std::map<std::string, compute::VolumeEntry> names;
   compute::VolumeCoreOptions core;  // the sizes and times of volumes
-  Fabric::Tell tell;                // gets the events of writers, as OfClone
+  Fabric::Tell tell;                // gets the events of writers, as OfClone, and of disks
   // The fabric serves one connection per endpoint. These are free.
   std::deque<Endpoint> near;
   std::deque<Endpoint> far;  // in the other region

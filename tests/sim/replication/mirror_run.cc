@@ -316,7 +316,7 @@ void MirrorRun::Await(const std::function<std::string()>& what, const std::funct
 }
 
 void MirrorRun::Tell(const Event& event) {
-  if (std::holds_alternative<BatchPersisted>(event)) return followed_.See(event);
+  if (!std::holds_alternative<OfClone>(event)) return followed_.See(event);  // of a disk
   ++verdict_.events;
   const Event& own = *std::get<OfClone>(event).event;
   if (const auto* moved = std::get_if<VdlMoved>(&own)) scheduler_.Trace(moved->vdl.value());

@@ -37,7 +37,8 @@ Region::Region(Scheduler& scheduler, const SimOptions& options, Narrator say, ui
   fabric.seed = prng_.Next();
   const auto tell = [this](const Event& event) {
     scheduler_.Trace(event.index());
-    if (std::holds_alternative<BatchPersisted>(event)) cluster_.tell(event);
+    if (std::holds_alternative<BatchPersisted>(event) || std::holds_alternative<NodeStarted>(event))
+      cluster_.tell(event);
   };
   fabric_ =
       std::make_unique<Fabric>(scheduler, std::move(nodes), 2 * kEndpointsPerSide, fabric, tell);
