@@ -162,7 +162,8 @@ class Runner(unittest.TestCase):
         self.assertIn("The newest commits touch these groups: tools\n", output)
         self.assertIn("Left out, since they might end after minute 65: sql.slow\n", output)
         self.assertEqual(set(self.ran()), set(plan.all_steps(["sql", "tools"], [], 0)) - {"sql.slow"})
-        self.assertLess(self.ran().index("tools.bugs"), self.ran().index("sql.second"))
+        for kind in "second", "bugs":
+            self.assertLess(self.ran().index(f"tools.{kind}"), self.ran().index(f"sql.{kind}"))
         self.assertTrue(output.endswith("100% tests passed, 0 tests failed out of 1\n"), output)
 
     def test_a_failed_step_fails_the_run_after_the_others_have_run(self):
