@@ -9,7 +9,7 @@ namespace hexad::follow {
 void TailWatch::OnLog(Lsn last, Instant now) {
   if (last <= vdl_) return;
   highest_ = std::max(highest_, last);
-  if (state_ != State::kNone) return;
+  if (!is_complete()) return;
   state_ = State::kUnchecked;
   since_ = complete_until_ = now;
 }
@@ -32,10 +32,17 @@ void TailWatch::OnSurvey(const backtrack::OpenedReadOnly& snapshot, bool epoch_i
     const Duration age = snapshot.unconfirmed_to > vdl_ ? backtrack::kWriterSilence : Duration();
     complete_until_ = std::max(complete_until_, now + age * -1);
     state_ = highest_ > vdl_ ? State::kWriterHeard : State::kNone;
+  } else if (snapshot.unconfirmed_to > vdl_) {
+    state_ = State::kInDoubt;
   } else {
-    state_ = snapshot.unconfirmed_to > vdl_ ? State::kInDoubt : State::kNone;
+    state_ = highest_ > vdl_ ? State::kRuledOut : State::kNone;
   }
   INVARIANT(state_ == State::kNone || highest_ > vdl_);
+}
+
+Instant TailWatch::survey_at() const {
+  if (state_ == State::kNone) return Instant::Never();
+  return since_ + (state_ == State::kRuledOut ? kRecheck : kGrace);
 }
 
 }  // namespace hexad::follow

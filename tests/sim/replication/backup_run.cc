@@ -64,6 +64,7 @@ class BackupRun {
         users_(scheduler(), *restorable_, keep_, prng_.Next()) {
     cluster_.fabric = &world_.fabric();
     cluster_.core = VolumeOptionsOf(options);
+    cluster_.tell = [this](const Event& event) { world_.TellOfOwnProcess(event); };
     for (size_t i = 0; i < options.spare_machines; ++i) {
       cluster_.near.push_back(world_.SpareMachine(i));
     }
@@ -152,7 +153,13 @@ class BackupRun {
 
   // Sets `lag` to what has not caught up, until all has.
   void Audit(Actor& actor, std::string& lag) {
-    const auto newest = SimSite({actor, cluster_}).ReadVolume(kFollowedVolume);
+    SimSite site({actor, cluster_});
+    auto newest = site.ReadVolume(kFollowedVolume);
+    // As ClusterClient::Open does: a refused backtrack may have left a clone sealed, with no writer.
+    if (FollowsClone(options_) && backtrack::NeedsRecovery(newest.status()) &&
+        site.cluster().Open(kFollowedVolume, {}).ok()) {
+      newest = site.ReadVolume(kFollowedVolume);
+    }
     if (!newest.ok() || lag.empty()) return;
     // A clone's last writer is dead, so some segments may have heard of later commits.
     const auto is_current = [&, head = newest->read_point](std::optional<Lsn> lsn) {

@@ -27,11 +27,12 @@ TEST(TailWatch, NeedsASurveyOnlyWhileTheVdlStandsBelowTheLog) {
   EXPECT_EQ(tail.complete_until(), Instant::Never());
 }
 
-TEST(TailWatch, HalfAnMtrOfADeadWriterCostsOneSurvey) {
+TEST(TailWatch, LogThatWasNotAcknowledgedIsNoLagButMayYetBeConfirmed) {
   TailWatch tail;
   tail.OnLog(Lsn(9), AtSecond(1));
   tail.OnSurvey(SurveyAt(Lsn(5)), /*epoch_is_new=*/false, AtSecond(2));
-  EXPECT_EQ(tail.survey_at(), Instant::Never());
+  EXPECT_EQ(tail.survey_at(), AtSecond(2) + TailWatch::kRecheck);
+  EXPECT_EQ(tail.complete_until(), Instant::Never());
   EXPECT_FALSE(tail.is_in_doubt());
 }
 
