@@ -1,5 +1,6 @@
 """Mounts report their state and metrics, even if the launcher did not start them."""
 import os
+import re
 import socket
 import subprocess
 
@@ -55,8 +56,14 @@ class Reports(harness.ClusterTest):
         self.assertEqual((volume["writer"], volume["writer_pid"]), ("files", None))
         self.assertEqual(volume["mounted_at"], str(root.resolve()))
         self.assertTrue(any(segment["last_ack_us"] for segment in volume["pgs"][0]["segments"]))
-        self.assertRegex(scrape(volume["writer_metrics"]),
-                         r'hexad_compute_commit_seconds_count\{volume="files"\} [1-9]')
+
+        def counts_a_synced_write():  # a commit in the background, which nobody waits for, is not timed
+            with open(root / "synced", "ab", buffering=0) as file:
+                file.write(b"x")
+                os.fsync(file.fileno())
+            return re.search(r'hexad_compute_commit_seconds_count\{volume="files"\} [1-9]',
+                             scrape(volume["writer_metrics"]))
+        self.wait_for("a timed commit", counts_a_synced_write)
 
         self.lose_disks("n1", "n2", "n3", "n4")
         planned = {entry["name"]: entry for entry in self.json("recover", "--dry-run")["volumes"]}
