@@ -28,8 +28,8 @@ size_t ReadNumber(std::string_view bytes, size_t at, size_t length) {
   return number;
 }
 
-// Offsets and lengths: the ends of free-list trunks and of overflow pages (sections 1.5 and 1.7).
-// SQLite makes a trunk from a free page without clearing it, and may reuse that as an overflow page.
+// Offsets and lengths: the ends of free-list trunks and of overflow pages, and the unallocated regions
+// of b-tree pages (sections 1.5 to 1.7). SQLite can make each from a free page without clearing it.
 // A cached free page can hold what a rolled-back transaction wrote, in spite of secure_delete.
 std::vector<std::pair<size_t, size_t>> UnusedBytes(SqliteSession& session, std::string_view image) {
   const size_t page_size = ReadNumber(image, 16, 2) == 1 ? 65536 : ReadNumber(image, 16, 2);
@@ -46,6 +46,17 @@ std::vector<std::pair<size_t, size_t>> UnusedBytes(SqliteSession& session, std::
   std::istringstream numbers(rows);
   for (size_t page = 0, length = 0; numbers >> page >> length;) {
     unused.emplace_back(page * page_size - length, length);
+  }
+  std::string tree_rows;
+  INVARIANT(session.Run("select pageno, iif(pagetype = 'leaf', 8, 12) + 2 * ncell from dbstat "
+                        "where pagetype <> 'overflow'",
+                        tree_rows) == SQLITE_OK);
+  std::istringstream tree_numbers(tree_rows);
+  for (size_t page = 0, used = 0; tree_numbers >> page >> used;) {
+    const size_t at = (page - 1) * page_size;
+    const size_t header = page == 1 ? 100 : at;
+    const size_t cells = ReadNumber(image, header + 5, 2);
+    unused.emplace_back(header + used, at + (cells == 0 ? page_size : cells) - header - used);
   }
   return unused;
 }
