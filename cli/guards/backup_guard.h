@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "compute/engine.h"
 #include "launcher/jobs/job_cluster.h"
 
 namespace hexad::cli {

@@ -11,6 +11,7 @@
 #include "compute/repair/catalog.h"
 #include "control/servers/init_scripts.h"
 #include "launcher/jobs/job_cluster.h"
+#include "launcher/plan_cluster.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/servers/forget_server.h"
 #include "launcher/volumes.h"
