@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import sys
 import tempfile
 import tomllib
@@ -13,7 +14,7 @@ import unittest
 import yaml
 
 import conda_tools
-from harness import attempt
+from harness import attempt, wait_for
 from harness.cluster import Cluster
 
 CHART = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/chart"
@@ -73,6 +74,46 @@ class Chart(unittest.TestCase):
                 self.assertEqual(result.returncode, 0, result.stderr)
         self.assert_refused("volume shop is listed twice", dynamodb={"volumes": ["shop"]})
         self.assert_refused("dynamodb", dynamodb={"volumes": ["a;b"]})
+
+    def test_what_users_edit_is_in_no_manifest(self):
+        """A rollback applies the manifest, and runs no hook of an install or upgrade."""
+        hooks = {name: item["metadata"].get("annotations", {}).get("helm.sh/hook")
+                 for (kind, name), item in self.render(dynamodb={"volumes": ["carts"]}).items() if kind == "Secret"}
+        self.assertEqual({name: events for name, events in hooks.items() if events},
+                         dict.fromkeys(["db-client", "db-dynamodb-keys"], "pre-install,pre-upgrade"))
+
+    def test_readiness_alone_guards_services_and_rollouts(self):
+        for values, port in ({}, 7400), ({"dynamodb": {"volumes": ["carts"]}}, 8000):
+            specs = {name: item["spec"] for (kind, name), item in self.render(generateSecrets=False, **values).items()
+                     if kind == "StatefulSet"}
+            self.assertNotIn("minReadySeconds", str(specs))
+            probes = {name: [one["readinessProbe"] for one in spec["template"]["spec"]["containers"]]
+                      for name, spec in specs.items()}
+            self.assertEqual(probes["db-node"][1]["tcpSocket"], {"port": port})
+            self.assertGreater(probes["db-shop"][0]["successThreshold"], 1)
+
+    def test_only_a_rollout_waits_for_an_absent_node(self):
+        node, compute = self.render(generateSecrets=False)["StatefulSet", "db-node"]["spec"]["template"]["spec"][
+            "containers"]
+        cluster = self.enterContext(contextlib.closing(Cluster(HEXAD)))
+        disk = self.enterContext(tempfile.TemporaryDirectory())
+
+        def passes(script, revision=""):
+            for in_pod, here in {"/data/": f"{disk}/", "/cluster/": f"{cluster.folder}/", " --tls /tls": ""}.items():
+                script = script.replace(in_pod, here)
+            path = f"{pathlib.Path(HEXAD).resolve().parent}:{os.environ['PATH']}"
+            variables = {"PATH": path, "NUMBER": "1", "REVISION": revision}
+            return attempt("sh", "-ec", script, env=os.environ | variables).returncode == 0
+        startup, readiness = (node[probe]["exec"]["command"][2] for probe in ("startupProbe", "readinessProbe"))
+        wait_for("the first start", lambda: passes(startup, "db-node-a"))
+        cluster.run("kill", "n3")
+        self.assertTrue(passes(startup, "db-node-a"))
+        wait_for("the pod to be ready", lambda: passes(readiness))
+        self.assertTrue(passes(re.search(r"timeout 60 .*?done'", compute["command"][2], re.S)[0]))
+        for _ in range(2):  # a failure records nothing
+            self.assertFalse(passes(startup.replace("20s", "0s"), "db-node-b"))
+        cluster.run("restart", "n3")
+        wait_for("the rollout to continue", lambda: passes(startup, "db-node-b"))
 
     def test_only_its_role_excuses_a_dynamodb_volume_that_is_not_served(self):
         pod = self.render(generateSecrets=False)["Deployment", "db-admin"]["spec"]["template"]["spec"]

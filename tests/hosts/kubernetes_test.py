@@ -70,8 +70,11 @@ class Release:
             timeout=lab.TIMEOUT_S).stdout)
 
     def check_dynamodb(self):
-        [found] = (one for name, one in self.cluster.get("endpointslices").items() if name.startswith("db-dynamodb-"))
-        addresses = [one["addresses"][0] for one in found["endpoints"]]
+        def ready_addresses():
+            slices = self.cluster.get("endpointslices")
+            [found] = (one for name, one in slices.items() if name.startswith("db-dynamodb-"))
+            return [one["addresses"][0] for one in found["endpoints"] if one["conditions"]["ready"]]
+        addresses = lab.wait_for("an endpoint of DynamoDB", ready_addresses, 1)
         if self.items == 0:
             self.dynamodb(addresses[0], "CreateTable", BillingMode="PAY_PER_REQUEST",
                           KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
@@ -131,11 +134,22 @@ class Release:
             "openssl", "s_client", "-starttls", "postgres", "-connect", f"{self.load.primary()}:{load.PORT}").stdout, 1)
         assert self.server_start() == started, "PostgreSQL restarted"
 
+    def restart_a_node_while_another_is_away(self):
+        def status():
+            statuses = self.cluster.get("pods")["db-node-2"]["status"]["containerStatuses"]
+            return next(one for one in statuses if one["name"] == "node")
+        restarts = status()["restartCount"]
+        lab.attempt(self.cluster.programs["kubectl"], "exec", "db-node-2", "-c", "node", "--", "sh", "-c", "kill 1")
+        lab.wait_for("the restart", lambda: status()["restartCount"] > restarts, 1)
+        lab.wait_for("the restarted node to be ready", lambda: status()["ready"], 1)
+        self.check_dynamodb()
+
     def replace_disk(self):
         self.cluster.add_disk("a3", "zone-a")
         self.cluster.kubectl("delete", "statefulset", "db-node", "--cascade=orphan")
         self.cluster.kubectl("delete", "pod/db-node-1", "pvc/data-db-node-1")
         self.cluster.kubectl("wait", "pod/db-node-4", "--for=condition=Ready=false", "--timeout=2m")  # the same zone
+        self.restart_a_node_while_another_is_away()
         self.helm("upgrade", "--reuse-values")
         assert self.cluster.get("pvc")["data-db-node-1"]["spec"]["volumeName"] == "a3"
         self.hexad("status", "--wait")

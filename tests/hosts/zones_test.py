@@ -63,7 +63,9 @@ class Zones:
         for old_chart in sys.argv[1:]:
             old_values = self.cluster.write("old.json", {key: VALUES[key] for key in ("image", "storage", "zones")})
             lab.run(self.cluster.programs["helm"], "install", "db", old_chart, "--wait", "--values", old_values)
+            client = self.cluster.get("secrets")["db-client"]["data"]
             self.helm("upgrade", "--reuse-values", "--wait")
+            assert self.cluster.get("secrets")["db-client"]["data"] == client
         self.helm("upgrade", "--install", "--wait", "--values", self.cluster.write("values.json", VALUES))
         assert {pod["status"]["qosClass"] for pod in self.cluster.get("pods").values()} == {"Burstable"}
 
@@ -92,6 +94,20 @@ class Zones:
         self.helm(*upgrade, "--wait")
         assert not set(left.values()) & set(self.running_nodes().values())
 
+    def a_rollback_keeps_the_edited_password_and_keys(self):
+        def edited():
+            secrets = self.cluster.get("secrets")
+            return [secrets["db-client"]["data"], secrets["db-dynamodb-keys"]["data"]]
+        self.helm("upgrade", "--reuse-values", "--set", "dynamodb.volumes={shop}", "--wait")
+        for name, data in {"db-client": {"password": "new"}, "db-dynamodb-keys": {"keys": "new key read *"}}.items():
+            self.cluster.kubectl("patch", "secret", name, "--patch", json.dumps({"stringData": data}))
+        expected = edited()
+        self.cluster.kubectl("annotate", "secret", "db-client", "helm.sh/resource-policy-")  # as a replacement does
+        self.helm("upgrade", "--reuse-values")
+        assert edited() == expected
+        lab.run(self.cluster.programs["helm"], "rollback", "db")
+        assert edited() == expected
+
 
 def main():
     if not lab.is_inside():
@@ -99,7 +115,7 @@ def main():
         lab.enter(cgroup=True, PROGRAMS=json.dumps(conda_tools.find(kubernetes.PROGRAMS)))
     zones = Zones(kubernetes.Kubernetes(lab.Network(), json.loads(os.environ["PROGRAMS"])))
     for step in (zones.install, zones.only_servers_need_privileges, zones.a_drain_takes_one_zone_and_no_second,
-                 zones.an_upgrade_waits_for_that_zone):
+                 zones.an_upgrade_waits_for_that_zone, zones.a_rollback_keeps_the_edited_password_and_keys):
         step()
         print(f"{step.__name__}: ok", flush=True)
 

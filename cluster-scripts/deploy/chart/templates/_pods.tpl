@@ -62,7 +62,6 @@ spec:
   ordinals: {start: 1}
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
-  minReadySeconds: 10
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata: {labels: {{ include "hexad.podLabels" $component }}}
@@ -119,11 +118,15 @@ readinessProbe:
       {{- range . }}
       - {{ quote . }}
       {{- end }}
+  # A server's pod needs a few seconds to find out that it is unfit, and a rollout must not continue before. Older
+  # Kubernetes releases ignore minReadySeconds in a Parallel rollout (kubernetes/kubernetes#119234).
+  initialDelaySeconds: 5
+  successThreshold: 2
   periodSeconds: 5
   timeoutSeconds: 10
 {{- end }}
 
-{{/* (list NUMBERS TIMEOUT): a command that waits until these nodes have caught up. The shell expands NUMBERS. */}}
+{{/* (list NUMBERS TIMEOUT): a line for `sh -e` that waits until these nodes have caught up. The shell expands NUMBERS. */}}
 {{- define "hexad.awaitNodes" -}}
-[sh, -ec, 'for n in {{ first . }}; do hexad status --wait --node "n$n" --timeout {{ last . }} --topology /cluster/topology.toml --tls /tls; done']
+for n in {{ first . }}; do hexad status --wait --node "n$n" --timeout {{ last . }} --topology /cluster/topology.toml --tls /tls; done
 {{- end }}

@@ -1,3 +1,30 @@
+{{- /*
+(list ROOT NAME DEFAULTS FIXED): a Secret that users may edit. A rollback applies an old manifest, so this is in none. A hook
+creates it, and replaces it only to correct the FIXED data, or to add the annotation without which an upgrade from chart 0.3.0
+would delete it.
+*/}}
+{{- define "hexad.editableSecret" }}
+{{- $root := first . }}
+{{- $name := printf "%s-%s" $root.Release.Name (index . 1) }}
+{{- $found := lookup "v1" "Secret" $root.Release.Namespace $name }}
+{{- $old := dig "data" dict $found }}
+{{- $data := mustMergeOverwrite dict (index . 2) $old (last .) }}
+{{- if or (ne (toJson $data) (toJson $old)) (ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" $found) "keep") }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  labels: {{ set (include "hexad.labels" (list $root "secrets") | fromJson) "app.kubernetes.io/managed-by" "Helm" | toJson }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/resource-policy: keep
+    # With these and the label managed-by, `helm upgrade` to chart 0.3.0 can adopt it.
+    meta.helm.sh/release-name: {{ quote $root.Release.Name }}
+    meta.helm.sh/release-namespace: {{ quote $root.Release.Namespace }}
+data: {{ toJson $data }}
+{{- end }}
+{{- end }}
 {{- if .Values.generateSecrets }}
 {{- $name := .Release.Name }}
 {{- $labels := include "hexad.labels" (list . "secrets") }}
@@ -10,17 +37,12 @@
 {{- end }}
 {{- $ca = genCA (print "Hexad " $name) 3650 }}
 {{- end }}
-{{- $password := dig "data" "password" (randAlphaNum 32 | b64enc) (lookup "v1" "Secret" .Release.Namespace (print $name "-client")) -}}
-# These two outlive the release, like its data.
+# It outlives the release, like its data.
 apiVersion: v1
 kind: Secret
 metadata: {name: {{ $name }}-ca, labels: {{ $labels }}, annotations: {helm.sh/resource-policy: keep}}
 data: {tls.crt: {{ b64enc $ca.Cert }}, tls.key: {{ b64enc $ca.Key }}}
----
-apiVersion: v1
-kind: Secret
-metadata: {name: {{ $name }}-client, labels: {{ $labels }}, annotations: {helm.sh/resource-policy: keep}}
-data: {ca.crt: {{ b64enc $ca.Cert }}, password: {{ quote $password }}}
+{{- include "hexad.editableSecret" (list . "client" (dict "password" (randAlphaNum 32 | b64enc)) (dict "ca.crt" (b64enc $ca.Cert))) }}
 {{- $servers := list }}
 {{- $components := list "clones" }}
 {{- range .Values.servers }}{{ $components = concat $components (list .volume (print .volume "-active")) }}{{ end }}
@@ -37,12 +59,7 @@ data: {ca.crt: {{ b64enc $ca.Cert }}, password: {{ quote $password }}}
 {{- $nodes := print "*." (include "hexad.service" (list . "node")) }}
 {{- $_ := set $certificates "dynamodb" (list $short $in (print $in ".svc") (include "hexad.service" (list . "dynamodb")) $nodes) }}
 {{- $first := printf "admin %s write *\n" (randAlphaNum 40) | b64enc }}
----
-# You may edit it. The computes reload it.
-apiVersion: v1
-kind: Secret
-metadata: {name: {{ $short }}-keys, labels: {{ $labels }}, annotations: {helm.sh/resource-policy: keep}}
-data: {keys: {{ dig "data" "keys" $first (lookup "v1" "Secret" .Release.Namespace (print $short "-keys")) | quote }}}
+{{- include "hexad.editableSecret" (list . "dynamodb-keys" (dict "keys" $first) dict) }}
 {{- end }}
 {{- range $role, $names := $certificates }}
 {{- $issued := genSignedCert (print $role "." $name) nil $names 365 $ca }}

@@ -27,7 +27,7 @@ spec:
           {{- include "hexad.unprivileged" . | nindent 10 }}
           {{- include "hexad.resources" (list . "admin") | nindent 10 }}
           # Twice, because a node may fail while it waits for another.
-          command: {{ include "hexad.awaitNodes" (list "1 2 3 4 5 6 1 2 3 4 5 6" "1h") }}
+          command: [sh, -ec, '{{ include "hexad.awaitNodes" (list "1 2 3 4 5 6 1 2 3 4 5 6" "1h") }}']
           volumeMounts:
             - {name: cluster, mountPath: /cluster}
             - {name: node-tls, mountPath: /tls}
