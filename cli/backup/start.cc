@@ -16,6 +16,7 @@
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "replication/follow/site.h"
+#include "replication/store/amazon_endpoints.h"
 #include "replication/store/aws_profile.h"
 
 namespace hexad::cli {
@@ -111,7 +112,9 @@ absl::Status CheckHostsKnowSts(const backup::ArchiveLocation& location) {
   if (location.sts_endpoint.empty() || location.credentials_file.empty()) return absl::OkStatus();
   const auto profile =
       backup::LoadProfile(location.credentials_file, location.config_file, location.profile);
-  if (!profile.ok() || profile->EndpointOf("sts") == location.sts_endpoint) return profile.status();
+  const auto on_hosts =
+      profile.ok() ? backup::StsEndpointOf(*profile, location.region) : profile.status();
+  if (!on_hosts.ok() || *on_hosts == location.sts_endpoint) return on_hosts.status();
   return control::WrongUsage(
       {"hosts take the STS endpoint only from their copy of the profile", "",
        absl::StrCat("add endpoint_url = ", location.sts_endpoint, " to ", profile->where)});

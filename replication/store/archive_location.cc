@@ -6,6 +6,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
+#include "replication/store/amazon_endpoints.h"
 #include "replication/store/credential_provider.h"
 #include "replication/store/durable_file.h"
 #include "replication/store/open_archive.h"
@@ -77,6 +79,25 @@ absl::StatusOr<AwsProfile> ChooseCredentials(ArchiveLocation& location) {
   return profile;
 }
 
+// Stores Amazon's FIPS endpoints like ones that the user named, because a runner has other variables.
+// `role` is the profile of the credentials, and `settings` the one that has the region.
+absl::Status ChooseEndpointVariant(const AwsProfile& role, const AwsProfile& settings,
+                                   const std::string& bucket, ArchiveLocation& location) {
+  std::string use_fips = EnvironmentValue("AWS_USE_FIPS_ENDPOINT");
+  if (use_fips.empty()) use_fips = role.Get(kFipsSetting);
+  if (use_fips.empty()) use_fips = settings.Get(kFipsSetting);
+  if (use_fips.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const EndpointVariant variant, ParseEndpointVariant(use_fips, location.region));
+  if (location.endpoint.empty() && variant == EndpointVariant::kFips) {
+    location.endpoint = AmazonS3Endpoint(bucket, location.region, variant);
+  }
+  const bool names_sts = !location.sts_endpoint.empty() || !role.EndpointOf("sts").empty();
+  if (!names_sts && !role.Get("role_arn").empty()) {
+    location.sts_endpoint = AmazonStsEndpoint(location.region, variant);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ResolveS3(ArchiveLocation& location) {
   FillFromEnvironment(location.endpoint, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   const auto profile = ChooseCredentials(location);
@@ -100,12 +121,14 @@ absl::Status ResolveS3(ArchiveLocation& location) {
        {&location.credentials_file, &location.config_file, &location.ca_bundle}) {
     status.Update(MakeAbsolute(*path));
   }
-  if (!ProfileOf(location).value_or(AwsProfile()).Get("role_arn").empty()) {
+  const AwsProfile role = ProfileOf(location).value_or(AwsProfile());
+  if (!role.Get("role_arn").empty()) {
     fill(location.sts_endpoint, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"},
          profile->EndpointOf("sts"));
     // It is stored and shown, so it must hold no password.
     status.Update(ParseS3Address(location.url, location.sts_endpoint, location.region).status());
   }
+  status.Update(ChooseEndpointVariant(role, *profile, address->bucket, location));
   return status;
 }
 

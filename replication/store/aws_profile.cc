@@ -57,9 +57,12 @@ absl::StatusOr<AwsProfile> ReadProfile(const std::string& path, const std::strin
 void AddVariables(std::initializer_list<std::pair<const char*, const char*>> variables,
                   AwsProfile& profile) {
   for (const auto& [name, variable] : variables) {
-    if (std::string value = EnvironmentValue(variable); !value.empty()) {
-      profile.settings[name] = std::move(value);
-    }
+    const std::string value = EnvironmentValue(variable);
+    if (value.empty()) continue;
+    // The runner has another working directory.
+    std::error_code error;
+    const std::string absolute = std::filesystem::absolute(value, error);
+    profile.settings[name] = std::string_view(name).ends_with("_file") && !error ? absolute : value;
   }
 }
 
@@ -149,33 +152,36 @@ absl::StatusOr<AwsProfile> LoadProfile(const std::string& credentials_file,
   return profile;
 }
 
-AwsProfile ProfileOfEnvironment() {
+AwsProfile ProfileOfKeyVariables() {
   AwsProfile profile{.where = "the environment"};
   AddVariables({{"aws_access_key_id", "AWS_ACCESS_KEY_ID"},
                 {"aws_secret_access_key", "AWS_SECRET_ACCESS_KEY"}},
                profile);
-  if (!profile.settings.empty()) {
+  if (!profile.settings.empty())
     AddVariables({{"aws_session_token", "AWS_SESSION_TOKEN"}}, profile);
-  } else if (!EnvironmentValue("AWS_WEB_IDENTITY_TOKEN_FILE").empty()) {
-    AddVariables({{"web_identity_token_file", "AWS_WEB_IDENTITY_TOKEN_FILE"},
-                  {"role_arn", "AWS_ROLE_ARN"},
-                  {"role_session_name", "AWS_ROLE_SESSION_NAME"}},
-                 profile);
-  } else {
-    AddVariables({{"container_credentials_uri", "AWS_CONTAINER_CREDENTIALS_FULL_URI"},
-                  {"container_authorization_token", "AWS_CONTAINER_AUTHORIZATION_TOKEN"},
-                  {"container_authorization_token_file", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"}},
-                 profile);
-    const std::string path = EnvironmentValue("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-    if (path.starts_with('/'))
-      profile.settings["container_credentials_uri"] = kContainerOrigin + path;
-  }
-  // The runner has another working directory.
-  for (auto& [name, value] : profile.settings) {
-    std::error_code error;
-    const std::string absolute = std::filesystem::absolute(value, error);
-    if (name.ends_with("_file") && !error) value = absolute;
-  }
+  return profile;
+}
+
+AwsProfile ProfileOfContainer() {
+  AwsProfile profile{.where = "the environment"};
+  AddVariables({{"container_credentials_uri", "AWS_CONTAINER_CREDENTIALS_FULL_URI"},
+                {"container_authorization_token", "AWS_CONTAINER_AUTHORIZATION_TOKEN"},
+                {"container_authorization_token_file", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"}},
+               profile);
+  const std::string path = EnvironmentValue("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  if (path.starts_with('/'))
+    profile.settings["container_credentials_uri"] = kContainerOrigin + path;
+  return profile;
+}
+
+AwsProfile ProfileOfEnvironment() {
+  AwsProfile profile = ProfileOfKeyVariables();
+  if (!profile.settings.empty()) return profile;
+  if (EnvironmentValue("AWS_WEB_IDENTITY_TOKEN_FILE").empty()) return ProfileOfContainer();
+  AddVariables({{"web_identity_token_file", "AWS_WEB_IDENTITY_TOKEN_FILE"},
+                {"role_arn", "AWS_ROLE_ARN"},
+                {"role_session_name", "AWS_ROLE_SESSION_NAME"}},
+               profile);
   return profile;
 }
 

@@ -46,8 +46,11 @@ std::string FormatProfile(const AwsProfile& profile);
 absl::StatusOr<AwsProfile> LoadProfile(const std::string& credentials_file,
                                        const std::string& config_file, const std::string& name);
 
-// What the variables say about credentials: keys, a web identity or a container's role.
+// What the variables say about credentials: keys, or else a web identity, or else a container's role.
 AwsProfile ProfileOfEnvironment();
+// Only one of those, whatever else is set.
+AwsProfile ProfileOfKeyVariables();
+AwsProfile ProfileOfContainer();
 // The role of this EC2 instance, at the address that the environment gives, or the usual one.
 AwsProfile ProfileOfInstance();
 

@@ -98,10 +98,13 @@ absl::StatusOr<std::string> RunCredentialProcess(const std::string& command,
   if (!output.ok()) kill(child.pid, SIGKILL);
   const bool has_succeeded = process::WaitForExit(child.pid);
   if (absl::IsUnavailable(output.status())) {
-    return absl::UnavailableError(absl::StrCat(name, " ", output.status().message()));
+    return absl::FailedPreconditionError(absl::StrCat(name, " ", output.status().message()));
   }
-  if (output.ok() && !has_succeeded)
-    return absl::UnavailableError(name + " failed; its errors are above, or in the runner's log");
+  if (output.ok() && !has_succeeded) {
+    // Not UNAVAILABLE, which is retried: the program may ask its user for a code each time.
+    return absl::FailedPreconditionError(name +
+                                         " failed; its errors are above, or in the runner's log");
+  }
   return output;
 }
 

@@ -1,9 +1,14 @@
 #include "replication/store/credential_provider.h"
 
 #include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <random>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "replication/store/amazon_endpoints.h"
 #include "replication/store/credential_process.h"
 
 namespace hexad::backup {
@@ -14,6 +19,21 @@ constexpr absl::Duration kRenewBefore = absl::Minutes(4);
 constexpr absl::Duration kRenewRetry = absl::Seconds(15);
 constexpr absl::Duration kShortestRenewalInterval = absl::Milliseconds(250);
 constexpr int kMaxRoleChain = 4;
+constexpr int kMaxRoleAttempts = 4;
+constexpr std::chrono::milliseconds kFirstRoleBackoff{200};
+// A failure this long after the first attempt began is the last, so a service that hangs gets two.
+constexpr absl::Duration kRoleRetryWindow = absl::Seconds(15);
+
+// Returns false if it was stopped. The jitter spreads clients that were throttled together.
+bool BackOff(int failures, const std::stop_token& stop) {
+  const std::chrono::milliseconds least = kFirstRoleBackoff * (1 << (failures - 1));
+  std::random_device random;
+  const auto jitter = std::chrono::milliseconds(random()) % least;
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, least + jitter, [] { return false; });
+  return !stop.stop_requested();
+}
 
 absl::Time RenewalTime(const S3Credentials& credentials, absl::Time now) {
   if (!credentials.expires.has_value()) return absl::InfiniteFuture();
@@ -61,15 +81,27 @@ absl::StatusOr<S3Credentials> CredentialProvider::Get(bool were_refused) {
       return cached_->credentials;
     }
   }
-  auto renewed = Obtain(*profile, 0);
+  const bool has_fallback = cached_.has_value() && !were_refused;
+  auto renewed = has_fallback ? Obtain(*profile, 0) : ObtainWithRetries(*profile);
   if (renewed.ok()) {
     cached_ = {*std::move(profile), *renewed, clock_(), RenewalTime(*renewed, now)};
     return renewed;
   }
-  if (!cached_.has_value() || were_refused) return renewed;
+  if (!has_fallback) return renewed;
   // The old ones may still work. If not, the store refuses them, and the error shows then.
   cached_->renew_at = clock_() + kRenewRetry;
   return cached_->credentials;
+}
+
+absl::StatusOr<S3Credentials> CredentialProvider::ObtainWithRetries(
+    const AwsProfile& profile) const {
+  const absl::Time deadline = clock_() + kRoleRetryWindow;
+  for (int attempt = 1;; ++attempt) {
+    auto credentials = Obtain(profile, 0);
+    const bool may_retry = attempt < kMaxRoleAttempts && clock_() < deadline;
+    if (!absl::IsUnavailable(credentials.status()) || !may_retry) return credentials;
+    if (!BackOff(attempt, services_.stop)) return absl::CancelledError("interrupted");
+  }
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): `depth` bounds it
@@ -114,7 +146,15 @@ absl::StatusOr<AwsProfile> CredentialProvider::CallerOf(const AwsProfile& role) 
     return absl::InvalidArgumentError(role.where + " needs an MFA code; use a credential_process");
   }
   const std::string source = role.Get("credential_source");
-  if (source == "Environment" || source == "EcsContainer") return ProfileOfEnvironment();
+  if (source == "Environment" || source == "EcsContainer") {
+    const bool wants_key = source == "Environment";
+    AwsProfile caller = wants_key ? ProfileOfKeyVariables() : ProfileOfContainer();
+    if (KindOf(caller) != CredentialKind::kNone) return caller;
+    return absl::InvalidArgumentError(absl::StrCat(
+        role.where, " has credential_source = ", source, "; set ",
+        wants_key ? "AWS_ACCESS_KEY_ID" : "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or _FULL_URI",
+        ", or name another source"));
+  }
   if (source == "Ec2InstanceMetadata") {
     AwsProfile instance = ProfileOfInstance();
     instance.where = role.where;
@@ -122,13 +162,21 @@ absl::StatusOr<AwsProfile> CredentialProvider::CallerOf(const AwsProfile& role) 
     if (!endpoint.empty()) instance.settings["ec2_metadata_service_endpoint"] = endpoint;
     return instance;
   }
+  if (!source.empty()) {
+    return absl::InvalidArgumentError(role.where +
+                                      " has an unknown credential_source; it must be Environment, "
+                                      "EcsContainer or Ec2InstanceMetadata");
+  }
   if (role.Get("source_profile").empty()) {
     return absl::InvalidArgumentError(
         role.where + " has a role_arn, but no source_profile or credential_source");
   }
   auto caller = LoadRequiredProfile(location_, role.Get("source_profile"));
+  if (!caller.ok()) return caller;
   // A source's own key comes first, so a profile can be its own source.
-  if (caller.ok() && !caller->Get("aws_access_key_id").empty()) caller->settings.erase("role_arn");
+  if (!caller->Get("aws_access_key_id").empty()) caller->settings.erase("role_arn");
+  // The whole chain uses the same kind of STS endpoint.
+  if (!role.Get(kFipsSetting).empty()) caller->settings[kFipsSetting] = role.Get(kFipsSetting);
   return caller;
 }
 

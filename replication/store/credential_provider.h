@@ -26,6 +26,7 @@ class CredentialProvider {
 
   // It reads the profile each time, so that a rotated key is used at once. It renews temporary
   // credentials before they expire, and if the store has refused them, as it does when our clock is behind.
+  // Unless the old ones may still work, it retries a service that is UNAVAILABLE a few times.
   absl::StatusOr<S3Credentials> Get(bool were_refused = false);
 
  private:
@@ -36,6 +37,7 @@ class CredentialProvider {
     absl::Time renew_at;
   };
 
+  absl::StatusOr<S3Credentials> ObtainWithRetries(const AwsProfile& profile) const;
   absl::StatusOr<S3Credentials> Obtain(const AwsProfile& profile, int depth) const;
   absl::StatusOr<AwsProfile> CallerOf(const AwsProfile& role) const;
 

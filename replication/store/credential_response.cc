@@ -88,4 +88,12 @@ std::string DescribeStsError(std::string_view xml) {
   return text;
 }
 
+bool IsTransientStsError(std::string_view xml) {
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size())) return false;
+  const std::string_view code = document.child("ErrorResponse").child("Error").child_value("Code");
+  return code == "Throttling" || code == "ThrottlingException" || code == "RequestLimitExceeded" ||
+         code == "IDPCommunicationError";
+}
+
 }  // namespace hexad::backup

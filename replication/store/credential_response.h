@@ -31,5 +31,7 @@ absl::StatusOr<S3Credentials> ParseXmlCredentials(std::string_view xml, const st
 
 // ", CODE: MESSAGE" of an error of STS, short and printable; empty for any other text.
 std::string DescribeStsError(std::string_view xml);
+// STS sends these errors with HTTP status 400, like its refusals.
+bool IsTransientStsError(std::string_view xml);
 
 }  // namespace hexad::backup

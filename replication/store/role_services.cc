@@ -11,7 +11,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
+#include "replication/store/amazon_endpoints.h"
 #include "replication/store/s3_address.h"
 #include "replication/store/s3_client.h"
 #include "replication/store/secret_files.h"
@@ -55,6 +57,15 @@ absl::StatusOr<S3Address> OriginOf(const RoleRequest& request) {
   if (address.ok()) return address;
   return absl::InvalidArgumentError(
       absl::StrCat(request.service, ": ", address.status().message()));
+}
+
+absl::StatusCode FailureCode(CURLcode code, long http_status, std::string_view body) {
+  if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+    return absl::StatusCode::kFailedPrecondition;
+  }
+  const bool is_transient = code != CURLE_OK || http_status == 408 || http_status == 429 ||
+                            http_status >= 500 || IsTransientStsError(body);
+  return is_transient ? absl::StatusCode::kUnavailable : absl::StatusCode::kPermissionDenied;
 }
 
 absl::StatusOr<std::string> Send(const RoleServices& services, const RoleRequest& request) {
@@ -102,7 +113,8 @@ absl::StatusOr<std::string> Send(const RoleServices& services, const RoleRequest
   long status = 0;
   curl_easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
   if (code == CURLE_OK && status == 200) return body;
-  return absl::UnavailableError(
+  return absl::Status(
+      FailureCode(code, status, body),
       absl::StrCat("no credentials from ", request.service, " at ", origin->origin, ": ",
                    code != CURLE_OK ? curl_easy_strerror(code)
                                     : absl::StrCat("HTTP ", status, DescribeStsError(body))));
@@ -123,10 +135,9 @@ absl::StatusOr<S3Credentials> AskSts(const RoleServices& services, const AwsProf
   request.service = "STS";
   request.method = "POST";
   request.may_use_proxy = true;
-  request.url = services.sts_endpoint.empty() ? profile.EndpointOf("sts") : services.sts_endpoint;
+  request.url = services.sts_endpoint;
   if (request.url.empty()) {
-    request.url = absl::StrCat("https://sts.", services.region, ".amazonaws.com",
-                               services.region.starts_with("cn-") ? ".cn/" : "/");
+    ASSIGN_OR_RETURN(request.url, StsEndpointOf(profile, services.region));
   }
   request.headers.emplace_back("Content-Type: application/x-www-form-urlencoded");
   const std::string session = profile.Get("role_session_name");

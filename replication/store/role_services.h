@@ -1,5 +1,6 @@
 // Asks STS, a container's endpoint or the EC2 metadata service for a role's temporary credentials.
-// Each call makes one attempt, of ten seconds at most.
+// Each call makes one attempt, of ten seconds at most. Only UNAVAILABLE is worth another; a refusal is
+// PERMISSION_DENIED.
 #pragma once
 
 #include <stop_token>

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "replication/store/amazon_endpoints.h"
 
 namespace hexad::backup {
 namespace {
@@ -55,14 +56,6 @@ absl::Status ParseBucketAndPrefix(absl::string_view url, S3Address& address) {
   if (address.prefix.size() <= kMaxPrefixBytes) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("the URL's prefix exceeds ", kMaxPrefixBytes, " bytes; shorten it"));
-}
-
-std::string AmazonEndpoint(const S3Address& address) {
-  // Amazon's certificates cover one label, so a name with a dot goes into the path.
-  const bool is_label = IsAlphanumericOr(address.bucket, "-") &&
-                        std::ranges::none_of(address.bucket, absl::ascii_isupper);
-  return absl::StrCat("https://", is_label ? "{bucket}." : "", "s3.", address.region,
-                      ".amazonaws.com", address.region.starts_with("cn-") ? ".cn" : "");
 }
 
 // Sets is_loopback. Returns false unless it is HOST[:PORT].
@@ -138,8 +131,10 @@ absl::StatusOr<S3Address> ParseS3Address(const std::string& url, const std::stri
         "the region must be a name such as us-east-1; see AWS_REGION");
   }
   address.region = region;
-  absl::Status status =
-      ParseEndpoint(endpoint.empty() ? AmazonEndpoint(address) : endpoint, address);
+  absl::Status status = ParseEndpoint(
+      endpoint.empty() ? AmazonS3Endpoint(address.bucket, region, EndpointVariant::kStandard)
+                       : endpoint,
+      address);
   if (!status.ok()) return status;
   return address;
 }

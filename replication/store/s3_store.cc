@@ -26,7 +26,8 @@ absl::Status S3Store::Explain(const absl::Status& status, const char* action,
 
 std::vector<absl::StatusOr<std::string>> S3Store::Run(std::span<const S3Request> requests) {
   const auto without_credentials = [](const absl::Status& why) {
-    return absl::IsCancelled(why) ? why : absl::PermissionDeniedError(why.message());
+    if (absl::IsCancelled(why) || absl::IsUnavailable(why)) return why;
+    return absl::PermissionDeniedError(why.message());
   };
   requests = requests.first(std::min(requests.size(), kMaxBatchRequests));
   const auto credentials = credentials_(/*were_refused=*/false);

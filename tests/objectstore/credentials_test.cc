@@ -4,8 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "replication/store/amazon_endpoints.h"
 #include "replication/store/credential_process.h"
 #include "replication/store/credential_provider.h"
+#include "replication/store/s3_store.h"
 #include "tests/objectstore/mock_s3.h"
 #include "tests/objectstore/store_testing.h"
 
@@ -27,6 +29,11 @@ MockReply StsReply(const std::string& key, absl::Duration lifetime) {
                         "</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>"));
 }
 
+MockReply StsError(int status, const std::string& code) {
+  return HttpReply(status,
+                   "<ErrorResponse><Error><Code>" + code + "</Code></Error></ErrorResponse>");
+}
+
 class CredentialsTest : public testing::Test {
  protected:
   CredentialsTest() { box_.Set("AWS_ENDPOINT_URL", "http://127.0.0.1:1"); }
@@ -43,6 +50,11 @@ class CredentialsTest : public testing::Test {
   }
   ArchiveLocation Saved(const ArchiveLocation& location) const {
     return SaveSecrets(location, box_.Path("saved"), "").value();
+  }
+
+  void UseWebIdentity() {
+    box_.Set("AWS_ROLE_ARN", "arn:aws:iam::1:role/backup");
+    box_.Set("AWS_WEB_IDENTITY_TOKEN_FILE", box_.Write("token", "token"));
   }
 
   Sandbox box_;
@@ -161,7 +173,7 @@ TEST_F(CredentialsTest, AWebIdentityIsRenewedBeforeItExpiresWithTheNewestToken) 
   is_down = true;
   now_ += absl::Minutes(60);
   EXPECT_EQ(provider.Get().value().access_key_id, "key1") << "it may still work";
-  EXPECT_ERROR(provider.Get(/*were_refused=*/true), kUnavailable, "HTTP 403, AccessDenied");
+  EXPECT_ERROR(provider.Get(/*were_refused=*/true), kPermissionDenied, "HTTP 403, AccessDenied");
 }
 
 TEST_F(CredentialsTest, ARoleIsAssumedWithTheKeyOfItsSourceProfile) {
@@ -203,6 +215,105 @@ TEST_F(CredentialsTest, TheMetadataServiceIsAskedOnlyWithTheOption) {
   EXPECT_ERROR(From(Resolved()), kInvalidArgument, "--instance-role");
   EXPECT_EQ(service.connections(), 0U);
   EXPECT_EQ(From(Saved(Resolved(/*instance_role=*/true))).value().access_key_id, "role");
+}
+
+TEST_F(CredentialsTest, EachCredentialSourceMeansOnlyItself) {
+  const MockS3 sts([](const MockRequest&) { return StsReply("assumed", absl::Hours(1)); });
+  const MockS3 agent([](const MockRequest&) { return HttpReply(200, kJsonCredentials); });
+  const auto assume = [&](const std::string& source) {
+    return From({.region = "r",
+                 .credentials_file = box_.Write("role", "role_arn=r\ncredential_source=" + source),
+                 .sts_endpoint = sts.endpoint()});
+  };
+  UseWebIdentity();
+  box_.Set("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.endpoint());
+  EXPECT_ERROR(assume("Environment"), kInvalidArgument, "set AWS_ACCESS_KEY_ID");
+  box_.Set("AWS_ACCESS_KEY_ID", "user");
+  box_.Set("AWS_SECRET_ACCESS_KEY", "hush");
+  ASSERT_OK(assume("EcsContainer"));
+  ASSERT_OK(assume("Environment"));
+  box_.Set("AWS_CONTAINER_CREDENTIALS_FULL_URI", "");
+  EXPECT_ERROR(assume("EcsContainer"), kInvalidArgument, "set AWS_CONTAINER_CREDENTIALS");
+  EXPECT_ERROR(assume("Ecs"), kInvalidArgument, "unknown credential_source");
+  ASSERT_EQ(sts.requests().size(), 2U);
+  EXPECT_THAT(sts.requests()[0].head, HasSubstr("Credential=role/"));
+  EXPECT_THAT(sts.requests()[1].head, HasSubstr("Credential=user/"));
+}
+
+TEST_F(CredentialsTest, ATransientFailureOfStsIsRetriedAndARefusalIsNot) {
+  UseWebIdentity();
+  const auto after = [&](const MockReply& first) {
+    const MockS3 sts([&](const MockRequest& request) {
+      return request.number == 0 ? first : StsReply("role", absl::Hours(1));
+    });
+    box_.Set("AWS_ENDPOINT_URL_STS", sts.endpoint());
+    return CredentialProvider(Resolved(), {}, [this] { return now_; }).Get();
+  };
+  for (const MockReply& failure : {HttpReply(503), HttpReply(429), StsError(400, "Throttling"),
+                                   StsError(400, "IDPCommunicationError"), MockReply{"", true}}) {
+    EXPECT_OK(after(failure)) << failure.bytes;
+  }
+  EXPECT_ERROR(after(StsError(403, "AccessDenied")), kPermissionDenied, "AccessDenied");
+  EXPECT_ERROR(after(StsError(400, "ExpiredTokenException")), kPermissionDenied, "ExpiredToken");
+}
+
+TEST_F(CredentialsTest, RetriesEndAndTheStoreThenIsUnavailable) {
+  const MockS3 agent([](const MockRequest&) { return HttpReply(500); });
+  box_.Set("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.endpoint());
+  CredentialProvider provider(Resolved(), {}, [this] { return now_; });
+  S3Store store({ParseS3Address("s3://b", agent.endpoint(), "r").value()},
+                [&](bool were_refused) { return provider.Get(were_refused); });
+  EXPECT_ERROR(store.Put({{"a", ""}}), kUnavailable, "the container's endpoint");
+  EXPECT_EQ(agent.requests().size(), 4U);
+
+  CredentialProvider slow(Resolved(), {}, [this] { return now_ += absl::Seconds(10); });
+  EXPECT_ERROR(slow.Get(), kUnavailable, "HTTP 500");
+  EXPECT_EQ(agent.requests().size(), 6U);
+
+  std::stop_source stop;
+  stop.request_stop();
+  EXPECT_ERROR(CredentialProvider(Resolved(), stop.get_token()).Get(), kCancelled, "interrupted");
+}
+
+// These tests resolve locations, which contacts nobody. They must create no client.
+TEST_F(CredentialsTest, FipsEndpointsAreChosenAndSaved) {
+  UseWebIdentity();
+  box_.Write(".aws/config", "[default]\nuse_fips_endpoint = True");
+  const auto endpoints = [&] { return Resolved().endpoint + " " + Resolved().sts_endpoint; };
+  EXPECT_EQ(endpoints(), "http://127.0.0.1:1 http://127.0.0.1:1") << "a named one comes first";
+  box_.Set("AWS_ENDPOINT_URL", "");
+  const ArchiveLocation fips = Resolved();
+  EXPECT_EQ(fips.endpoint, "https://{bucket}.s3-fips.us-east-1.amazonaws.com");
+  EXPECT_EQ(fips.sts_endpoint, "https://sts-fips.us-east-1.amazonaws.com");
+  EXPECT_EQ(ResolveLocation(fips).value(), fips);
+  EXPECT_EQ(StsEndpointOf(ProfileOf(Saved(fips)).value(), "r").value(), fips.sts_endpoint);
+
+  box_.Set("AWS_REGION", "us-gov-west-1");
+  EXPECT_EQ(endpoints(),
+            "https://{bucket}.s3-fips.us-gov-west-1.amazonaws.com "
+            "https://sts.us-gov-west-1.amazonaws.com");
+  box_.Set("AWS_REGION", "cn-north-1");
+  const ArchiveLocation typed{.url = "s3://b", .key_file = "/k"};
+  EXPECT_ERROR(ResolveLocation(typed), kInvalidArgument, "cn-north-1 has no FIPS endpoints");
+  box_.Set("AWS_USE_FIPS_ENDPOINT", "false");
+  EXPECT_EQ(endpoints(), " https://sts.cn-north-1.amazonaws.com.cn");
+  box_.Set("AWS_USE_FIPS_ENDPOINT", "1");
+  EXPECT_ERROR(ResolveLocation(typed), kInvalidArgument, "must be true or false");
+}
+
+TEST_F(CredentialsTest, TheProfileOfARunningBackupCanAskForFips) {
+  box_.Set("AWS_ENDPOINT_URL", "");
+  const ArchiveLocation running{
+      .url = "s3://b",
+      .key_file = "/k",
+      .credentials_file = box_.Write("role", "role_arn = r\nuse_fips_endpoint = true")};
+  const ArchiveLocation fips = ResolveLocation(running).value();
+  EXPECT_EQ(fips.endpoint, "https://{bucket}.s3-fips.us-east-1.amazonaws.com");
+  EXPECT_EQ(fips.sts_endpoint, "https://sts-fips.us-east-1.amazonaws.com");
+  EXPECT_EQ(StsEndpointOf(ProfileOf(fips).value(), fips.region).value(), fips.sts_endpoint)
+      << "a host finds the same in its copy of the profile";
+  box_.Write("role", "role_arn = r\nuse_fips_endpoint = true\nendpoint_url = http://127.0.0.1:1");
+  EXPECT_EQ(ResolveLocation(running).value().sts_endpoint, "") << "the profile's comes first";
 }
 
 }  // namespace

@@ -59,6 +59,7 @@ Sandbox::Sandbox() {
                                "AWS_ROLE_ARN",
                                "AWS_ROLE_SESSION_NAME",
                                "AWS_ENDPOINT_URL_STS",
+                               "AWS_USE_FIPS_ENDPOINT",
                                "AWS_CONTAINER_CREDENTIALS_FULL_URI",
                                "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
                                "AWS_CONTAINER_AUTHORIZATION_TOKEN",
