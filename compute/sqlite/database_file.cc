@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/pages/window_log.h"
 #include "compute/sqlite/commit_space.h"
+#include "compute/sqlite/unused_bytes.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -218,6 +219,13 @@ absl::Status DatabaseFile::Write(uint64_t offset, std::string_view bytes) {
   const uint64_t end = offset + bytes.size();
   if (end / page_size_ > std::numeric_limits<uint32_t>::max()) {
     return absl::ResourceExhaustedError(absl::StrCat("a database of ", end, " bytes is too large"));
+  }
+  std::string zeroed;
+  if (zeroes_unused_bytes_ && offset > 0 && !bytes.empty()) {  // SQLite writes one page at a time
+    const auto header = PageNow(PageNo(0));
+    if (!header.ok()) return header.status();
+    zeroed = WithoutUnusedBytes(bytes, *header, std::max(*size, end) / bytes.size());
+    bytes = zeroed;
   }
   const size_t pages = window_.pages().size();
   const absl::Status written = offset == 0 ? OverlayStart(bytes) : Overlay(offset, bytes);

@@ -53,6 +53,9 @@ class DatabaseFile {
   // told so instead of being given the first lock (kOldSchema), until it has made SQLite forget.
   void GuardSchema() { guards_schema_ = true; }
   void SchemaForgotten() { schema_lineage_.reset(); }
+  // Stores pages as WithoutUnusedBytes returns them. Only for a connection that runs no VACUUM and has
+  // no extension that encodes pages. Others store exactly what SQLite writes.
+  void ZeroUnusedBytes() { zeroes_unused_bytes_ = true; }
 
   // Database's, for this connection: before a transaction that will write, and after it. SQLite may
   // lock and unlock several times in between (where the schema has changed, it begins anew). Who
@@ -140,6 +143,7 @@ class DatabaseFile {
   ChangeCounter counter_;
   std::optional<std::array<char, ChangeCounter::kHeaderBytes>> count_;  // not in the window
   bool guards_schema_ = false;
+  bool zeroes_unused_bytes_ = false;
   std::optional<uint64_t> schema_lineage_;  // of the schema that SQLite may hold
   Lsn of_snapshot_;                         // what of it may not be durable yet
   Lsn seen_;

@@ -153,7 +153,10 @@ void EraseEntries(std::string& page, size_t first, size_t erased) {
   const size_t count = NodeView(page).count();
   size_t dead = DeadBytes(page);
   for (size_t i = first; i < first + erased; ++i) {
-    dead += CellBytes(std::string_view(page).substr(CellOffset(page, i)));
+    const size_t cell = CellOffset(page, i);
+    const size_t bytes = CellBytes(std::string_view(page).substr(cell));
+    page.replace(cell, bytes, bytes, '\0');  // or a clone would get the names of deleted files
+    dead += bytes;
   }
   char* slot = page.data() + kHeaderBytes + first * kSlotBytes;
   std::memmove(slot, slot + erased * kSlotBytes, (count - first - erased) * kSlotBytes);

@@ -11,6 +11,7 @@
 
 #include "compute/sql/values/types.h"
 #include "compute/sqlite/sqlite_vfs.h"
+#include "compute/sqlite/unused_bytes.h"
 #include "tests/compat/made_script.h"
 #include "tests/compat/sqlite_answerer.h"
 #include "tests/unit/sql_endpoint.h"
@@ -93,6 +94,15 @@ std::string WithoutCounters(std::string file) {
   return file;
 }
 
+// As the endpoint stores it.
+std::string WithZeroedGaps(std::string file, size_t page_size) {
+  for (size_t at = page_size; at < file.size(); at += page_size) {
+    const std::string page = file.substr(at, page_size);
+    file.replace(at, page_size, compute::WithoutUnusedBytes(page, file, file.size() / page_size));
+  }
+  return file;
+}
+
 std::string PagesOf(MemoryVolume& volume, size_t bytes) {
   std::string pages;
   for (uint64_t page = 0; pages.size() < bytes; ++page) {
@@ -149,7 +159,7 @@ TEST(SqlLogic, MadeScriptsHaveOneAnswer) {
     WireAnswerer wire(name);
     const Checked through = Check(*script, wire);
     EXPECT_EQ(through.first_difference, "") << "through the wire";
-    ExpectEqualPages(BytesOf(file.path), *served);
+    ExpectEqualPages(WithZeroedGaps(BytesOf(file.path), served->page_size()), *served);
     records += directly.records + through.records;
     if (HasFailure()) break;
   }

@@ -5,11 +5,13 @@
 #include <future>
 #include <iterator>
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "compute/core/deltas/page_difference.h"
 #include "process/baton.h"
 #include "process/status_macros.h"
+#include "quorum/base/check.h"
 
 namespace hexad::dynamodb {
 namespace {
@@ -26,6 +28,23 @@ PageResults ReadTogether(compute::Volume& volume, std::span<const PageId> pages,
                    [promise](PageResults read) { promise->set_value(std::move(read)); });
   if (results.wait_for(std::chrono::seconds(0)) != std::future_status::ready) process::PassBaton();
   return results.get();
+}
+
+// A split zeroes half of a page. WriteDifference would log an image for that, with the half that stays.
+// Ranges of zeros cost almost nothing, because a long record is compressed.
+void LogPage(PageNo page, std::string_view before, std::string_view now, compute::Mtr& mtr) {
+  if (!compute::TakesAnImage(before, now)) return compute::WriteDifference(page, before, now, mtr);
+  constexpr std::string_view kGap("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 16);
+  std::string zeroed(before);
+  for (size_t at = now.find(kGap); at != std::string_view::npos;) {
+    const std::string_view zeros = now.substr(at, now.find_first_not_of('\0', at) - at);
+    if (before.substr(at, zeros.size()) != zeros) {
+      INVARIANT(mtr.Write(page, static_cast<uint32_t>(at), zeros).ok());
+      zeroed.replace(at, zeros.size(), zeros);
+    }
+    at = now.find(kGap, at + zeros.size());
+  }
+  compute::WriteDifference(page, zeroed, now, mtr);
 }
 
 }  // namespace
@@ -81,7 +100,7 @@ compute::Mtr LogChanges(std::vector<Pager::Change> changes, compute::WriteWindow
     const PageNo page(id);
     // The commit then need not read a new page, and the nodes drop a freed one.
     if (before == kZeroPage || now == kZeroPage) mtr.Clear(page);
-    if (now != kZeroPage) compute::WriteDifference(page, before, now, mtr);
+    if (now != kZeroPage) LogPage(page, before, now, mtr);
     window.Put(page, {std::move(before), std::move(now)});
   }
   return mtr;

@@ -40,7 +40,9 @@ absl::StatusOr<std::string> WriteLargeValue(Pager& pager, std::string_view value
   for (size_t at = 0; at < value.size(); at += kTablePageBytes) {
     ASSIGN_OR_RETURN(const PageId page,
                      reused < old_pages.size() ? old_pages[reused++] : pager.Allocate());
-    value.copy(pager.Edit(page).data(), kTablePageBytes, at);
+    std::string& bytes = pager.Edit(page);
+    bytes.assign(value.substr(at, kTablePageBytes));
+    bytes.resize(kTablePageBytes);  // with zeros, over the end of a longer old value
     AppendLe(reference, page);
   }
   RETURN_IF_ERROR(FreePages(pager, old_pages.subspan(reused)));

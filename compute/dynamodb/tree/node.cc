@@ -37,11 +37,30 @@ void StoreCell(std::string& page, size_t at, const Cell& cell) {
   cell.value.copy(key + cell.key.copy(key, cell.key.size()), cell.value.size());
 }
 
-// The highest place with room for `bytes`, if there is also room for one more offset.
-std::optional<size_t> FindGap(const std::string& page, size_t bytes) {
+std::vector<size_t> DescendingOffsets(const std::string& page) {
   std::vector<size_t> offsets(Node(page).size());
   for (size_t i = 0; i < offsets.size(); ++i) offsets[i] = OffsetOf(page, i);
   std::sort(offsets.rbegin(), offsets.rend());
+  return offsets;
+}
+
+// All gaps, not only the newest: release 0.3.0 left removed cells in place.
+void ZeroGaps(std::string& page) {
+  const std::vector<size_t> offsets = DescendingOffsets(page);
+  size_t top = page.size();
+  const auto zero_from = [&](size_t from) {
+    if (from < top) std::fill(page.data() + from, page.data() + top, '\0');
+  };
+  for (const size_t at : offsets) {
+    zero_from(EndOfCell(page, at));
+    top = at;
+  }
+  zero_from(SlotAt(offsets.size()));
+}
+
+// The highest place with room for `bytes`, if there is also room for one more offset.
+std::optional<size_t> FindGap(const std::string& page, size_t bytes) {
+  const std::vector<size_t> offsets = DescendingOffsets(page);
   const size_t floor = SlotAt(offsets.size() + 1);
   if (!offsets.empty() && offsets.back() < floor) return std::nullopt;
   size_t top = page.size();
@@ -128,8 +147,10 @@ bool InsertCell(std::string& page, size_t index, const Cell& cell) {
 }
 
 bool ReplaceCell(std::string& page, size_t index, const Cell& cell) {
-  if (cell.bytes() > Node(page).At(index).bytes()) return false;
+  const size_t old_bytes = Node(page).At(index).bytes();
+  if (cell.bytes() > old_bytes) return false;
   StoreCell(page, OffsetOf(page, index), cell);
+  if (cell.bytes() < old_bytes) ZeroGaps(page);
   return true;
 }
 
@@ -139,6 +160,9 @@ void EraseCell(std::string& page, size_t index) {
   TruncateNode(page, size - 1);
 }
 
-void TruncateNode(std::string& page, size_t size) { Store16(page, kSizeAt, size); }
+void TruncateNode(std::string& page, size_t size) {
+  Store16(page, kSizeAt, size);
+  ZeroGaps(page);
+}
 
 }  // namespace hexad::dynamodb

@@ -1,7 +1,8 @@
 // One page of a tree: a header, the offsets of its cells in key order, and the cells.
 //
-// Cells stay where they are, so that a change costs little log. No page, however damaged, makes these
-// functions read or write outside it.
+// Cells stay where they are, so that a change costs little log. The gaps between them are zeroed,
+// because clones and backups get whole pages. No page, however damaged, makes these functions read or
+// write outside it.
 #pragma once
 
 #include <cstdint>

@@ -36,6 +36,12 @@ std::string_view ShortestSeparator(std::string_view left, std::string_view right
   return right.substr(0, static_cast<size_t>(common) + 1);
 }
 
+// In an inner node. REQUIRES: `key` is no longer than the present one, and not a view of `page`.
+void ReplaceSeparator(std::string& page, size_t index, std::string_view key) {
+  const std::string child(Node(page).At(index).value);
+  INVARIANT(ReplaceCell(page, index, {key, child}));
+}
+
 }  // namespace
 
 KeyRange KeyRange::WithPrefix(std::string_view prefix) {
@@ -212,6 +218,7 @@ absl::Status Tree::Split(Steps& steps, NodeKind kind, std::span<const Cell> cell
   if (std::max(BytesOf(left), BytesOf(right)) > kNodeCapacity) return DamagedPage(at.page);
   ASSIGN_OR_RETURN(const PageId sibling, pager_.Allocate());
   WriteNode(pager_.Edit(sibling), kind, right);
+  if (kind == NodeKind::kInner) ReplaceSeparator(pager_.Edit(sibling), 0, "");
 
   std::string& page = pager_.Edit(at.page);
   const bool stays = at.index < left.size();
@@ -237,8 +244,26 @@ absl::Status Tree::EraseAt(Steps& steps) {
     RETURN_IF_ERROR(pager_.Free(steps.back().page));
   std::string& page = pager_.Edit(steps.back().page);
   EraseCell(page, steps.back().index);
-  if (Node(page).size() == 0) WriteNode(page, NodeKind::kLeaf, {});
+  if (Node(page).size() == 0) {
+    WriteNode(page, NodeKind::kLeaf, {});
+  } else if (steps.back().index == 0) {
+    RaiseSeparator(steps);
+  }
   return absl::OkStatus();
+}
+
+// The last step's node has lost its first cell, so the separator before it may be part of an erased
+// key. The new one ends where the new first key differs from the old one, so it fits in its place.
+void Tree::RaiseSeparator(const Steps& steps) {
+  const Step& changed = steps.back();
+  const std::string first(changed.node.At(0).key);
+  if (!changed.node.is_leaf()) ReplaceSeparator(pager_.Edit(changed.page), 0, "");
+  const auto above =
+      std::find_if(steps.rbegin(), steps.rend(), [](const Step& step) { return step.index > 0; });
+  if (above == steps.rend()) return;
+  const std::string_view old = above->node.At(above->index).key;
+  if (first.starts_with(old)) return;
+  ReplaceSeparator(pager_.Edit(above->page), above->index, ShortestSeparator(old, first));
 }
 
 absl::StatusOr<bool> Tree::DropSome() {

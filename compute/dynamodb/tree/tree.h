@@ -1,5 +1,8 @@
 // A B+ tree of byte strings with a fixed root page. It is built to write little log: a split copies
 // half a node, and nodes are freed when they are empty but never merged.
+//
+// Its pages keep nothing of an erased entry or a replaced value. In particular, a separator is always
+// a prefix of the first key after it.
 #pragma once
 
 #include <cstdint>
@@ -84,6 +87,7 @@ class Tree {
   absl::Status GrowRoot(Steps& steps);
   absl::Status Split(Steps& steps, NodeKind kind, std::span<const Cell> cells);
   absl::Status EraseAt(Steps& steps);
+  void RaiseSeparator(const Steps& steps);
 
   Pager& pager_;
   const PageId root_;

@@ -104,6 +104,7 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::st
   if (file == nullptr) return CannotOpen(database, sqlite3_errmsg(db));
   file->set_snapshot_kind(SnapshotKind::kDurable);  // who comes waits for nobody's commit
   file->GuardSchema();
+  file->ZeroUnusedBytes();
   sqlite3_extended_result_codes(db, 1);
   // "statsu" is a column that there is not, never a text. Schemas that have such texts are read.
   sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);

@@ -60,6 +60,9 @@ class Counters(ClusterTest):
         for name, limit in ("plain", 800), ("plain", 300), ("stream", 1200), ("index", 1600):
             cost = self.cost("PutItem", *({"TableName": name, "Item": item} for item in self.items(3000)))
             self.check(f"log bytes, {name}", cost["log_sent_bytes"] / 6, 150, limit)
+        cost = self.cost("DeleteItem", *({"TableName": "plain", "Key": key(number)}
+                                         for number in self.random.sample(range(8, 3000), 1000)))
+        self.check("log bytes, deletion", cost["log_sent_bytes"] / 6, 20, 450)
         self.assertEqual(self.cost("GetItem", {"TableName": "plain", "Key": key(7)})["node_pages"], 0)
 
         self.cost("CreateTable", {**table("idle", p="S", s="S"), **STREAM})
