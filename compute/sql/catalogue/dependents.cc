@@ -1,5 +1,5 @@
 // What DROP and TRUNCATE ask first: SQLite would delete the rows of who refers to the table. And
-// what CREATE TABLE asks of the tables that it refers to.
+// what CREATE TABLE asks of the tables that it refers to, and ADD PRIMARY KEY of its columns.
 #include <algorithm>
 #include <array>
 #include <string>
@@ -12,6 +12,7 @@
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/language/edited_statement.h"
 #include "compute/sql/language/schema_text.h"
+#include "compute/sql/language/table_constraints.h"
 #include "compute/sql/values/function_values.h"
 #include "compute/sql/values/hints.h"
 
@@ -185,7 +186,70 @@ void RefersTo(sqlite3_context* context, int count, sqlite3_value** values) {
   }
 }
 
+// SQLite has no statement for this, but documents the edit of its schema (ALTER TABLE, section 7).
+// `schema`: main or temp. An SQLite result code; SQLITE_NOTFOUND: the table is in the other one.
+int SetNotNull(sqlite3* db, const char* schema, const std::string& table, const Names& columns) {
+  const auto nothing = [](sqlite3_stmt*) {};
+  const std::string where =
+      absl::StrCat(" where type = 'table' and name = ", QuotedText(table), " collate nocase");
+  std::string sql;
+  int result = ForEach(db, absl::StrCat("select sql from ", schema, ".sqlite_master", where),
+                       [&](sqlite3_stmt* row) { sql = WithNotNull(TextAt(row, 0), columns); });
+  if (result != SQLITE_OK) return result;
+  if (sql.empty()) return SQLITE_NOTFOUND;
+  const std::string pragma = absl::StrCat("pragma ", schema, ".schema_version");
+  int64_t version = 0;
+  result = ForEach(db, pragma, [&](sqlite3_stmt* row) { version = sqlite3_column_int64(row, 0); });
+  if (result != SQLITE_OK) return result;
+  sqlite3_db_config(db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, nullptr);
+  result = ForEach(
+      db, absl::StrCat("update ", schema, ".sqlite_master set sql = ", QuotedText(sql), where),
+      nothing);
+  sqlite3_db_config(db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 0, nullptr);
+  // Every connection, this one too, reads the schema again.
+  return result != SQLITE_OK ? result
+                             : ForEach(db, absl::StrCat(pragma, " = ", version + 1), nothing);
+}
+
+// pg_before_key('t', 'a', 'b'): the columns become NOT NULL, which a unique index does not imply.
+void BeforeKey(sqlite3_context* context, int count, sqlite3_value** values) {
+  if (count < 2) return GiveError(context, "wrong number of arguments to pg_before_key");
+  sqlite3* const db = sqlite3_context_db_handle(context);
+  const std::string table(TextOf(values[0]));
+  const Names key = NamesOf(count - 1, values + 1);
+  Names nullable;
+  bool found = false;
+  const std::string columns = absl::StrCat("pragma table_xinfo(", QuotedName(table), ")");
+  const int listed = ForEach(db, columns, [&](sqlite3_stmt* row) {
+    found = found || sqlite3_column_int(row, 5) != 0;
+    const std::string name = TextAt(row, 1);
+    if (Has(key, name) && sqlite3_column_int(row, 3) == 0) nullable.push_back(name);
+  });
+  if (Failed(context, listed)) return;
+  const std::string added = absl::StrCat(
+      "select 1 from (select * from sqlite_schema union all select * from sqlite_temp_schema)"
+      " where name in (select name from pragma_index_list(",
+      QuotedText(table), ")) and instr(sql, ", QuotedText(kAddedPrimaryKey), ")");
+  if (Failed(context, ForEach(db, added, [&](sqlite3_stmt*) { found = true; }))) return;
+  if (found) {
+    return GiveError(
+        context, absl::StrCat("multiple primary keys for table \"", table, "\" are not allowed"));
+  }
+  for (const std::string& column : nullable) {
+    const std::string nulls = absl::StrCat("select 1 from ", QuotedName(table), " where ",
+                                           QuotedName(column), " is null limit 1");
+    if (Failed(context, ForEach(db, nulls, [&](sqlite3_stmt*) { found = true; }))) return;
+    if (!found) continue;
+    return GiveError(context, absl::StrCat("null value in column \"", column, "\" of relation \"",
+                                           table, "\" violates not-null constraint"));
+  }
+  if (nullable.empty()) return;
+  const int result = SetNotNull(db, "temp", table, nullable);
+  Failed(context, result == SQLITE_NOTFOUND ? SetNotNull(db, "main", table, nullable) : result);
+}
+
 constexpr std::array kFunctions = {
+    SqlFunction{"pg_before_key", -1, BeforeKey, 0},
     SqlFunction{"pg_before_truncate", -1, BeforeTruncate, 0},
     SqlFunction{"pg_before_drop", -1, BeforeDrop, 0},
     SqlFunction{"pg_refers_to", -1, RefersTo, 0},

@@ -14,6 +14,7 @@
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/functions/functions.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/language/tokens.h"
 #include "compute/sql/values/function_values.h"
 #include "compute/sql/values/letters.h"
 #include "compute/sql/values/sql_state.h"
@@ -37,12 +38,18 @@ constexpr std::array<std::string_view, 6> kPragmasForAll = {
     "locking_mode", "soft_heap_limit", "temp_store_directory"};
 
 // Other files are other volumes: a transaction over two of them would be two.
-int Authorize(void*, int action, const char* first, const char* second, const char*, const char*) {
+// `runs_own`: the connection's runs_own_.
+int Authorize(void* runs_own, int action, const char* first, const char* second, const char*,
+              const char*) {
   if (action == SQLITE_ATTACH || action == SQLITE_DETACH) return SQLITE_DENY;
   // From 3.45, SQLite has functions with these names of PostgreSQL's, and with another meaning.
   if (action == SQLITE_FUNCTION &&
       (SameWord(second, "jsonb_insert") || SameWord(second, "jsonb_object"))) {
     return SQLITE_DENY;
+  }
+  // They write, so a client's SELECT must not call them: it may be read-only (dependents.cc).
+  if (action == SQLITE_FUNCTION && std::string_view(second).starts_with("pg_before_")) {
+    return *static_cast<const bool*>(runs_own) ? SQLITE_OK : SQLITE_DENY;
   }
   if (action != SQLITE_PRAGMA || second == nullptr) return SQLITE_OK;
   const bool for_all = std::ranges::any_of(
@@ -116,7 +123,7 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::st
   if (connection->Run(page_size) != SQLITE_OK || connection->Run(kSettings) != SQLITE_OK) {
     return CannotOpen(database, connection->LastReport(SQLITE_IOERR).message);
   }
-  sqlite3_set_authorizer(db, Authorize, nullptr);
+  sqlite3_set_authorizer(db, Authorize, &connection->runs_own_);
   sqlite3_progress_handler(db, kFewInstructions, LookUp, connection.get());
   connection->facts_.database = database;
   AddFunctions(db, connection->facts_.database, &connection->time_);
@@ -166,17 +173,24 @@ bool SqlConnection::HasBrokenKeys() const {
 
 int SqlConnection::Run(const std::string& sql) {
   const auto run = [&] { return sqlite3_exec(db_, sql.c_str(), nullptr, nullptr, nullptr); };
-  const int result = run();
-  if (result != kOldSchema) return result;
-  ForgetSchema();
-  return run();
+  runs_own_ = true;
+  int result = run();
+  if (result == kOldSchema) {
+    ForgetSchema();
+    result = run();
+  }
+  runs_own_ = false;
+  return result;
 }
 
 int SqlConnection::Step(sqlite3_stmt* statement) {
+  const bool begun = sqlite3_stmt_busy(statement) != 0;
   const int result = sqlite3_step(statement);
-  if (result != kOldSchema) return result;
+  // SQLite could not prepare it again: a new check or index may call a function of the catalogue.
+  const bool unprepared = !begun && result == SQLITE_ERROR && sqlite3_expired(statement) != 0;
+  if (result != kOldSchema && !(unprepared && LoadCatalogue())) return result;
   sqlite3_reset(statement);
-  ForgetSchema();
+  if (result == kOldSchema) ForgetSchema();
   return sqlite3_step(statement);
 }
 
@@ -193,7 +207,7 @@ bool SqlConnection::Begin() {
   // What has rows to give yet began before it, and keeps its time.
   sqlite3_stmt* runs = sqlite3_next_stmt(db_, nullptr);
   while (runs != nullptr && sqlite3_stmt_busy(runs) == 0) runs = sqlite3_next_stmt(db_, runs);
-  if (runs == nullptr) time_.clear();
+  if (runs == nullptr) time_ = {};
   return result == SQLITE_OK;
 }
 
@@ -234,7 +248,11 @@ bool SqlConnection::Understands(const std::string& sql) {
 }
 
 bool SqlConnection::AddsCatalogue(int result) {
-  if ((result & 0xff) != SQLITE_ERROR || has_catalogue_) return false;
+  return (result & 0xff) == SQLITE_ERROR && LoadCatalogue();
+}
+
+bool SqlConnection::LoadCatalogue() {
+  if (has_catalogue_) return false;
   AddCatalogue(db_, facts_);
   return has_catalogue_ = true;
 }
@@ -251,6 +269,29 @@ std::optional<std::string> SqlConnection::DeclaredType(const std::string& table,
   if (select.statement == nullptr) return std::nullopt;
   type = sqlite3_column_decltype(select.statement.get(), 0);
   return type == nullptr ? "" : type;
+}
+
+int SqlConnection::ReadTexts(const std::string& query, std::vector<std::string>& texts) {
+  const Prepared prepared = Prepare(query, /*lasting=*/false);
+  if (prepared.statement == nullptr) return prepared.result;
+  int result = SQLITE_ROW;
+  while ((result = Step(prepared.statement.get())) == SQLITE_ROW) {
+    texts.emplace_back(TextOf(sqlite3_column_value(prepared.statement.get(), 0)));
+  }
+  return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
+std::optional<std::string> SqlConnection::ViewDefinition(const std::string& name) {
+  // Only prepared, never run: SQLite has no other way to ask the schema that it remembers.
+  const std::string drop = absl::StrCat("drop view ", Quoted(name));
+  if (PrepareOnce(drop, /*lasting=*/false).result != SQLITE_OK) return std::nullopt;
+  const std::string where =
+      absl::StrCat(" where type = 'view' and name = ", QuotedText(name), " collate nocase");
+  std::vector<std::string> found;
+  ReadTexts(absl::StrCat("select sql from sqlite_temp_schema", where,
+                         " union all select sql from sqlite_schema", where),
+            found);
+  return found.empty() ? "" : found.front();
 }
 
 SqlConnection::Prepared SqlConnection::Prepare(std::string_view sql, bool lasting) {

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "compute/sql/catalogue/volume_functions.h"
 #include "compute/sql/functions/added_functions.h"
+#include "compute/sql/functions/functions.h"
 #include "compute/sql/values/wire.h"
 #include "compute/sqlite/sqlite_vfs.h"
 
@@ -53,7 +54,7 @@ class SqlConnection {
   int Step(sqlite3_stmt* statement);
   // A statement runs first now: alone it is a transaction, with a time of its own.
   void BeginStatement() {
-    if (!in_transaction()) time_.clear();
+    if (!in_transaction()) time_ = {};
     looked_up_ = 0;
   }
   // False: a cancel came, for a statement that has rows to give yet. Once that is reset it begins.
@@ -71,6 +72,14 @@ class SqlConnection {
   // As in CREATE TABLE, also of what a view has from there; empty if it has no type, nothing if
   // there is no such column.
   std::optional<std::string> DeclaredType(const std::string& table, const std::string& column);
+  // Appends the first column of a query's rows. It reads the file, so a transaction's snapshot
+  // begins. An SQLite result code.
+  int ReadTexts(const std::string& query, std::vector<std::string>& texts);
+  // The CREATE VIEW of that name, which is empty if it cannot be read now. Nothing: it is no view,
+  // and the file was not read.
+  std::optional<std::string> ViewDefinition(const std::string& name);
+  // Adds the catalogue's tables and functions. False: they were there.
+  bool LoadCatalogue();
   SessionFacts& facts() { return facts_; }
   // Of the call that failed last. `ran`: the statement that was stepped, if one was.
   Report LastReport(int result, sqlite3_stmt* ran = nullptr);
@@ -96,7 +105,8 @@ class SqlConnection {
   sqlite3* const db_;
   DatabaseFile* const file_;
   SessionFacts facts_;
-  std::string time_;       // now()
+  TransactionTime time_;   // now()
+  bool runs_own_ = false;  // in Run, whose statements are the endpoint's
   StatementPtr look_;      // LookAtSchema's
   int turns_ = 0;          // of LookUp
   int64_t looked_up_ = 0;  // when it did last, in ms; 0: not in this statement

@@ -17,6 +17,7 @@ namespace hexad::compute::sql {
 struct SessionFacts {
   std::string database;
   uint32_t process = 0;
+  bool has_zone = false;  // its time zone is not UTC; set before each statement is typed
   std::function<std::optional<std::string>(const std::string& name)> setting;
   // `local`: until the transaction ends.
   std::function<absl::Status(const std::string& name, const std::string& value, bool local)> set;
@@ -58,8 +59,8 @@ void AddSetFunctions(sqlite3* db);  // in FROM: generate_series, unnest
 
 // With these INSERT, UPDATE, DROP and TRUNCATE keep to what PostgreSQL does. Every connection has them from
 // the start.
-void AddKeptValues(sqlite3* db);   // pg_kept, pg_never_null
-void AddDependents(sqlite3* db);   // pg_before_drop, pg_before_truncate, pg_refers_to
+void AddKeptValues(sqlite3* db);   // pg_kept, pg_never_null, pg_number
+void AddDependents(sqlite3* db);   // pg_before_drop, pg_before_key, pg_refers_to ...
 void AddTouchedRows(sqlite3* db);  // pg_watch, pg_once
 // pg_next_id. `database` outlives the connection.
 void AddSequences(sqlite3* db, const std::string& database);

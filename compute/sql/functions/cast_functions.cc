@@ -95,14 +95,16 @@ void ToPrecision(sqlite3_context* context, int, sqlite3_value** values) {
   GiveAs(context, type, SqlValue::Of(values[0]));
 }
 
-// x::text, where a value's text is not SQLite's: true, 1e+15, a time with its zone.
+// x::text, where a value's text is not SQLite's: true, 1e+15, a time with its zone. A second
+// argument is a numeric's scale.
 template <Oid kType>
-void ToText(sqlite3_context* context, int, sqlite3_value** values) {
+void ToText(sqlite3_context* context, int count, sqlite3_value** values) {
   if (IsNull(values[0])) return;
   const bool truth = kType == kBool && sqlite3_value_type(values[0]) == SQLITE_INTEGER;
   if (truth) return GiveText(context, sqlite3_value_int64(values[0]) != 0 ? "true" : "false");
   std::string scratch;
-  GiveText(context, TextForm(values[0], kType, scratch));
+  const int scale = count > 1 ? sqlite3_value_int(values[1]) : 0;
+  GiveText(context, TextForm(values[0], kType, scratch, scale));
 }
 
 // As a client sees it, without a cast.
@@ -223,6 +225,7 @@ constexpr std::array kFunctions = {
     SqlFunction{"pg_text_of_bool", 1, ToText<kBool>},
     SqlFunction{"pg_text_of_float8", 1, ToText<kFloat8>},
     SqlFunction{"pg_text_of_numeric", 1, ToText<kNumeric>},
+    SqlFunction{"pg_text_of_numeric", 2, ToText<kNumeric>},
     SqlFunction{"pg_text_of_bytea", 1, ToText<kBytea>},
     SqlFunction{"pg_text_of_timestamptz", 1, ToText<kTimestamptz>},
     SqlFunction{"pg_varchar", 2, ToCutText},

@@ -14,17 +14,19 @@ namespace {
 void Version(sqlite3_context* context, int, sqlite3_value**) { GiveText(context, VersionText()); }
 
 // As timestamps are kept (time_values.h).
-std::string ClockText() {
-  const absl::Time now = absl::FromUnixMicros(absl::ToUnixMicros(absl::Now()));
+std::string ClockText(absl::Time time) {
+  const absl::Time now = absl::FromUnixMicros(absl::ToUnixMicros(time));
   return absl::FormatTime("%E4Y-%m-%d %H:%M:%E*S", now, absl::UTCTimeZone());
 }
-void Clock(sqlite3_context* context, int, sqlite3_value**) { GiveText(context, ClockText()); }
+void Clock(sqlite3_context* context, int, sqlite3_value**) {
+  GiveText(context, ClockText(absl::Now()));
+}
 
 // One time for all that a transaction does.
 void Now(sqlite3_context* context, int, sqlite3_value**) {
-  auto& time = *static_cast<std::string*>(sqlite3_user_data(context));
-  if (time.empty()) time = ClockText();
-  GiveText(context, time);
+  auto& time = *static_cast<TransactionTime*>(sqlite3_user_data(context));
+  if (time.text.empty()) time.text = ClockText(time.start);
+  GiveText(context, time.text);
 }
 
 void CurrentDatabase(sqlite3_context* context, int, sqlite3_value**) {
@@ -69,7 +71,7 @@ std::string VersionText() {
                       sqlite3_libversion(), " on Hexad");
 }
 
-void AddFunctions(sqlite3* db, const std::string& database, std::string* time) {
+void AddFunctions(sqlite3* db, const std::string& database, TransactionTime* time) {
   AddAll(db, kOfTransaction, time);
   AddAll(db, kFunctions, &database);
 }

@@ -150,6 +150,7 @@ constexpr std::array kFunctions = {
     SqlFunction{"jsonb_set", 3, JsonbSet},
     SqlFunction{"jsonb_set", 4, JsonbSet},
     SqlFunction{"pg_json_without_deep", 2, Without},
+    SqlFunction{"json_array_length", 1, ArrayLength},
     SqlFunction{"jsonb_array_length", 1, ArrayLength},
     SqlFunction{"jsonb_typeof", 1, TypeOfJson},
     SqlFunction{"json_typeof", 1, TypeOfJson},

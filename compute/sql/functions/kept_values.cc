@@ -209,24 +209,38 @@ absl::Status KeepOther(const KeptType& type, SqlValue& value) {
   return absl::OkStatus();
 }
 
-// Of several dimensions, and with a length, elements stay as they are.
+// Of an element that was cut or rounded.
+std::string TextOfElement(const KeptType& type, const SqlValue& value) {
+  if (value.kind() == Kind::kText) return std::string(value.bytes());
+  const bool whole = value.kind() == Kind::kInteger;
+  return WithScale(whole ? absl::StrCat(value.integer()) : DecimalOfDouble(value.real()),
+                   type.second);
+}
+
+// The functions of arrays know one dimension.
 absl::Status KeepArray(const KeptType& type, SqlValue& value) {
   const std::string_view text = value.bytes();
   if (value.kind() != Kind::kText || !text.starts_with('{') || !text.ends_with('}')) {
     return absl::InvalidArgumentError(
         absl::StrCat("malformed array literal: \"", std::string(text), "\""));
   }
+  if (text[text.find_first_not_of(" \t\r\n", 1)] == '{') {
+    return absl::InvalidArgumentError(
+        "an array of several dimensions is not supported: store it as jsonb");
+  }
+  const KeptType of{ElementOf(type.type), type.first, type.second};
   std::string trimmed = *KeptText(type.type, text);
-  const KeptType of{ElementOf(type.type)};
-  if (text.find('{', 1) == std::string_view::npos) {
-    PgArrayReader elements(trimmed);
-    while (const auto element = elements.Next()) {
-      if (!element->has_value()) continue;
+  std::string converted;  // only with a length or precision
+  PgArrayReader elements(trimmed);
+  while (auto element = elements.Next()) {
+    if (element->has_value()) {
       SqlValue one = SqlValue::Text(std::string_view(**element));
       if (absl::Status kept = Keep(of, one); !kept.ok()) return kept;
+      if (of.first.has_value()) *element = TextOfElement(of, one);
     }
+    if (of.first.has_value()) AppendElement(converted, *element);
   }
-  value = SqlValue::Text(std::move(trimmed));
+  value = SqlValue::Text(converted.empty() ? std::move(trimmed) : converted + '}');
   return absl::OkStatus();
 }
 
@@ -269,7 +283,13 @@ void NeverNull(sqlite3_context* context, int, sqlite3_value** values) {
                                   "\" violates not-null constraint"));
 }
 
+// See number_operands.h.
+void OnlyNumber(sqlite3_context* context, int, sqlite3_value** values) {
+  if (!IsNoNumber(context, values[0])) sqlite3_result_value(context, values[0]);
+}
+
 constexpr std::array kFunctions = {SqlFunction{"pg_kept", 4, Kept},
+                                   SqlFunction{"pg_number", 1, OnlyNumber},
                                    SqlFunction{"pg_never_null", 3, NeverNull}};
 
 }  // namespace
@@ -364,7 +384,14 @@ std::string SqlValue::Literal() const {
 
 KeptType KeptTypeOf(std::string_view declared) {
   if (declared.ends_with(']')) {
-    return {ArrayOf(KeptTypeOf(declared.substr(0, declared.find('['))).type)};
+    const size_t open = declared.find_first_of("[]");
+    const std::string_view modifier = declared.substr(open + 1);  // varchar[(5)]
+    const std::string element(declared.substr(0, open));
+    if (!modifier.starts_with('(')) return {ArrayOf(KeptTypeOf(element).type)};
+    KeptType type = KeptTypeOf(element + std::string(modifier.substr(0, modifier.find(']'))));
+    if (type.type == kFloat4 || type.type == kFloat8) type.first.reset();  // it chose the type
+    type.type = ArrayOf(type.type);
+    return type;
   }
   const PgType* const known = FindPgType(declared);
   if (known == nullptr) return {};
@@ -381,6 +408,8 @@ KeptType KeptTypeOf(std::string_view declared) {
   if (is_float && type.first.value_or(53) <= 24) type.type = kFloat4;
   return type;
 }
+
+int KeptType::Scale() const { return type == kNumeric ? second : 0; }
 
 uint32_t WidestOf(uint32_t type) {
   if (IsArray(type)) return ElementOf(type) == kInt4 ? ArrayOf(kInt8) : type;

@@ -52,9 +52,11 @@ struct KeptType {
   int second = 0;
 
   bool IsAnything() const { return type == 0; }
+  int Scale() const;  // of a numeric(10,2): 2; 0: it is another type
   bool operator==(const KeptType&) const = default;
 };
-// "NUMERIC(10,2)". Types that only SQLite has, and arrays, keep whatever comes.
+// "NUMERIC(10,2)". Types that only SQLite has keep whatever comes. An array has the length or
+// precision of its elements.
 KeptType KeptTypeOf(std::string_view declared);
 
 // The type whose range applies outside a column. A bigserial is reported as int4.

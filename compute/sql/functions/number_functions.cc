@@ -18,6 +18,7 @@ bool IsWhole(sqlite3_value* value) { return sqlite3_value_numeric_type(value) ==
 // True: there is a result, which is null or the error.
 bool IsOverNothing(sqlite3_context* context, Values values) {
   if (IsNull(values[0]) || IsNull(values[1])) return true;
+  if (IsNoNumber(context, values[0]) || IsNoNumber(context, values[1])) return true;
   if (sqlite3_value_double(values[1]) != 0) return false;
   GiveError(context, "division by zero");
   return true;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/functions/json_rows.h"
+#include "compute/sql/functions/kept_values.h"
 #include "compute/sql/functions/series.h"
 #include "compute/sql/functions/virtual_table.h"
 #include "compute/sql/language/schema_text.h"
@@ -27,10 +28,11 @@ enum Columns : uint8_t { kKey = kMostArguments, kValue, kOrdinality };
 using Arguments = std::span<sqlite3_value* const>;
 using MadeRows = absl::StatusOr<std::unique_ptr<FunctionRows>>;
 
-// Of an array.
+// Of an array. `type`: the elements'; 0: it is not known.
 class Elements : public FunctionRows {
  public:
-  explicit Elements(std::string_view array) : array_(array), reader_(array_) {}
+  explicit Elements(std::string_view array, uint32_t type = 0)
+      : array_(array), type_(type), reader_(array_) {}
   bool Next() override {
     auto element = reader_.Next();
     const bool more = element.has_value();
@@ -39,6 +41,11 @@ class Elements : public FunctionRows {
   }
   void Give(sqlite3_context* context) const override {
     if (!element_.has_value()) return;
+    if (type_ != 0) {
+      SqlValue value = SqlValue::Text(std::string_view(*element_));
+      const absl::Status kept = Keep({type_}, value);
+      return kept.ok() ? value.Give(context) : GiveError(context, std::string(kept.message()));
+    }
     // Elements have no type in their text: one that is written as an integer is one.
     int64_t number = 0;
     const bool whole = absl::SimpleAtoi(*element_, &number) && absl::StrCat(number) == *element_;
@@ -48,11 +55,15 @@ class Elements : public FunctionRows {
 
  private:
   const std::string array_;
+  const uint32_t type_;
   PgArrayReader reader_;
   PgArrayElement element_;
 };
 
-MadeRows MakeElements(Arguments is) { return std::make_unique<Elements>(TextOf(is[0])); }
+MadeRows MakeElements(Arguments is) {
+  const auto type = static_cast<uint32_t>(is.size() > 1 ? sqlite3_value_int(is[1]) : 0);
+  return std::make_unique<Elements>(TextOf(is[0]), type);
+}
 MadeRows MakeChecks(Arguments is) {
   std::vector<PgArrayElement> checks;
   for (std::string& check : ChecksOf(TextOf(is[0]))) checks.emplace_back(std::move(check));

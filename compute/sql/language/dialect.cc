@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 12> kAlone = {
     "interval",       "current_timestamp", "collate",      "current_catalog",
     "current_role",   "current_schema",    "current_user", "ilike",
     "localtimestamp", "session_user",      "public",       "pg_catalog"};
-constexpr std::array<std::string_view, 39> kBeforeOpen = {"cast",
+constexpr std::array<std::string_view, 40> kBeforeOpen = {"cast",
                                                           "format",
                                                           "lower",
                                                           "substr",
@@ -43,6 +43,7 @@ constexpr std::array<std::string_view, 39> kBeforeOpen = {"cast",
                                                           "json_array_elements",
                                                           "json_array_elements_text",
                                                           "json_build_object",
+                                                          "json_each",
                                                           "json_each_text",
                                                           "json_object_keys",
                                                           "jsonb_agg",
@@ -99,7 +100,7 @@ struct Refused {
 };
 constexpr char kOneSchema[] = "a database has one schema, public";
 constexpr char kNoRoles[] = "whoever reaches the endpoint may do everything";
-constexpr char kNoPrograms[] = "put the logic into the client, or into a trigger of SQLite's";
+constexpr char kNoPrograms[] = "put the logic into the client";
 constexpr char kNoCursors[] = "use the extended protocol's portals, with a limit of rows";
 constexpr std::array kRefused = {
     Refused{"grant", "", "GRANT", kNoRoles},
@@ -180,6 +181,11 @@ bool IsPostgres(const Token& first, const Token& second) {
 }
 
 std::optional<Report> RefusalOf(const EditedStatement& statement) {
+  // SQLite has triggers, but their bodies would compute and write without PostgreSQL's types.
+  const bool temporary = statement.IsWord(1, "TEMP") || statement.IsWord(1, "TEMPORARY");
+  if (statement.IsWord(0, "CREATE") && statement.IsWord(temporary ? 2 : 1, "TRIGGER")) {
+    return NotSupported("CREATE TRIGGER", kNoPrograms);
+  }
   for (const Refused& refused : kRefused) {
     if (!statement.IsWord(0, refused.first)) continue;
     if (refused.second.empty() || statement.IsWord(1, refused.second)) {
@@ -246,10 +252,6 @@ Translation Translate(std::string_view sql) {
     return translation;
   }
   EditedStatement statement(sql);
-  // Its body has semicolons of its own, and is SQLite's.
-  const bool trigger = statement.IsWord(0, "CREATE") &&
-                       (statement.IsWord(1, "TRIGGER") || statement.IsWord(2, "TRIGGER"));
-  if (trigger) return translation;
   translation.refusal = RefusalOf(statement);
   if (!translation.refusal) translation.refusal = TranslateDefinition(statement, translation);
   if (!translation.refusal) translation.refusal = TranslateLocks(statement, translation);

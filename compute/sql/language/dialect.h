@@ -23,6 +23,8 @@ struct Translation {
   std::vector<std::string> before;
   // FOR UPDATE NOWAIT: it fails if it would wait for the writer's place.
   bool no_wait = false;
+  // A literal default depends on the session's time zone, and was read as UTC.
+  bool needs_zone = false;
   // How long the client's is in what was given; only if there is a text, or nothing to do.
   size_t length = 0;
   bool nothing_to_do = false;     // of PostgreSQL's, and without a meaning here: VACUUM t

@@ -99,7 +99,7 @@ class Casts {
     for (size_t i = 1; i < statement_.size(); ++i) {
       for (const Operator& known : kOperators) {
         if (!Stands(known, i)) continue;
-        Call(known, i);
+        if (auto refusal = Call(known, i)) return refusal;
         break;
       }
     }
@@ -167,12 +167,15 @@ class Casts {
     return !parameter && EndsOperand(statement_, i - 1);
   }
 
-  // A path behind an arrow, data -> '$.a.b', is SQLite's: PostgreSQL has none there.
-  void Call(const Operator& is, size_t i) {
+  // data -> '$.a.b' is a path for SQLite, and a key for PostgreSQL.
+  std::optional<Report> Call(const Operator& is, size_t i) {
     const size_t right = i + is.signs.size();
     const std::string_view key = statement_[right].text;
     const bool path = key.starts_with("'$.") || key.starts_with("'$[") || key == "'$'";
-    if ((path && is.signs[0] == '-') || right >= statement_.size()) return;
+    if (path && is.signs[0] == '-') {
+      return NotSupported("a JSON path after -> or ->>", "write data #>> '{a,b}'");
+    }
+    if (right >= statement_.size()) return std::nullopt;
     const size_t end = EndFrom(statement_, right + (statement_[right].Is("-") ? 1 : 0));
     const size_t start = StartBefore(statement_, i, starts_);
     const size_t last = std::min(end, statement_.size()) - 1;
@@ -181,6 +184,7 @@ class Casts {
     statement_.Replace(i, ", ");
     statement_.PutAfter(last, ")");
     starts_[last] = start;  // the next arrow need not look through all of them
+    return std::nullopt;
   }
 
   static Report NoSuchCast(const WrittenType& written) {

@@ -48,6 +48,9 @@ class Expressions {
       return NotSupported("unnest of several arrays",
                           "join unnest(a) WITH ORDINALITY with unnest(b) WITH ORDINALITY");
     }
+    if (Is(i, "JSON_EACH") && Opens(i + 1)) {  // SQLite's has other columns and values
+      return NotSupported("json_each", "use jsonb_each, json_each_text or json_array_elements");
+    }
     if (Is(i, "DISTINCT") && Is(i + 1, "ON")) {
       return NotSupported("SELECT DISTINCT ON", "use row_number() OVER (PARTITION BY ...)");
     }
@@ -79,8 +82,8 @@ class Expressions {
     if (subscript && i > 0 && !Is(i - 1, "ARRAY") && EndsOperand(statement_, i - 1)) Element(i);
   }
 
-  // A definition's "a int[3]" and "a varchar(5)[][]" become "a int[]" and "a varchar[]": there an
-  // array has any size, and SQLite wants no length before the brackets.
+  // A definition's "a int[3]" and "a varchar(5)[][]" become "a int[]" and "a varchar[(5)]": there
+  // an array has any size, and SQLite wants no length before the brackets.
   bool IsArrayOfColumn(size_t i) {
     if (i < array_end_) return true;
     if ((!Is(0, "CREATE") && !Is(0, "ALTER")) || statement_.Matching(i) == i) return false;
@@ -91,7 +94,8 @@ class Expressions {
                          !IsReserved(statement_, type - 1);
     if (!is_type) return false;
     array_end_ = TypeAt(statement_, type).end;
-    statement_.DropFrom(type + 1, i);
+    statement_.PutAfter(type, "[");
+    statement_.Drop(i);
     statement_.DropFrom(i + 1, statement_.Matching(i));
     statement_.DropFrom(statement_.Matching(i) + 1, array_end_);
     return true;

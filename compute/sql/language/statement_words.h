@@ -41,8 +41,7 @@ bool SameWord(std::string_view a, std::string_view b);
 
 // What follows comments, blanks and empty statements.
 std::string_view SkipBlanks(std::string_view sql);
-// The first statement of `sql` ends before this: at a semicolon outside of quotes and comments. Not
-// for CREATE TRIGGER, whose body has semicolons of its own: SQLite knows where that ends.
+// The first statement of `sql` ends before this: at a semicolon outside of quotes and comments.
 size_t EndOfStatement(std::string_view sql);
 // What Tokens finds in the first statement of `sql`; of a hostile one, the beginning.
 std::vector<std::string_view> TokensOf(std::string_view sql);

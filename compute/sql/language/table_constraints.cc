@@ -24,8 +24,7 @@ class DefinitionReader {
   explicit DefinitionReader(std::string_view create_table) : statement_(create_table) {}
 
   TableDefinition Read() {
-    size_t open = 0;
-    while (open < statement_.size() && !statement_[open].Is("(")) ++open;
+    const size_t open = FirstParenthesis();
     const size_t close = statement_.Matching(open);
     if (open == 0 || close <= open) return {};
     table_.name = Name(open - 1);
@@ -37,8 +36,24 @@ class DefinitionReader {
     return std::move(table_);
   }
 
+  std::string WithNotNull(const std::vector<std::string>& columns) const {
+    EditedStatement edited = statement_;
+    for (const Range& item : ItemsOf(FirstParenthesis())) {
+      const auto is = [&](const std::string& column) { return SameWord(column, Name(item.first)); };
+      if (BeginsConstraint(item.first) || std::ranges::none_of(columns, is)) continue;
+      edited.PutAfter(item.second - 1, " NOT NULL");
+    }
+    return edited.Text();
+  }
+
  private:
   using Range = std::pair<size_t, size_t>;
+
+  size_t FirstParenthesis() const {
+    size_t open = 0;
+    while (open < statement_.size() && !statement_[open].Is("(")) ++open;
+    return open;
+  }
 
   bool Is(size_t i, std::string_view word) const { return statement_.IsWord(i, word); }
   std::string Name(size_t i) const {
@@ -119,6 +134,10 @@ class DefinitionReader {
     for (size_t i = at; i < end && !Is(i, "CONSTRAINT"); ++i) {
       if (Is(i, "ON") && Is(i + 1, "DELETE")) key.on_delete = ActionAt(i + 2);
       if (Is(i, "ON") && Is(i + 1, "UPDATE")) key.on_update = ActionAt(i + 2);
+      if (Is(i, "DEFERRABLE")) key.deferrable = !Is(i - 1, "NOT");
+      if (Is(i, "INITIALLY")) key.initially_deferred = Is(i + 1, "DEFERRED");
+      if (Is(i, "RESTRICT")) key.restricts = true;
+      if (Is(i, "MATCH")) key.matches_full = !Is(i + 1, "SIMPLE");
     }
     Add(std::move(key), name);
   }
@@ -165,6 +184,10 @@ class DefinitionReader {
 
 TableDefinition DefinitionOf(std::string_view create_table) {
   return DefinitionReader(create_table).Read();
+}
+
+std::string WithNotNull(std::string_view create_table, const std::vector<std::string>& columns) {
+  return DefinitionReader(create_table).WithNotNull(columns);
 }
 
 }  // namespace hexad::compute::sql

@@ -22,7 +22,14 @@ struct TableConstraint {
   std::vector<std::string> parent_columns = {};  // none: its primary key
   Action on_delete = Action::kRefuse;
   Action on_update = Action::kRefuse;
+  bool deferrable = false;
+  bool initially_deferred = false;
+  bool matches_full = false;
+  bool restricts = false;  // an action is RESTRICT, which is never deferred
 };
+
+// ADD PRIMARY KEY makes a unique index, whose definition has this comment.
+inline constexpr char kAddedPrimaryKey[] = "/* added primary key */";
 
 // Names without quotes are in small letters.
 struct TableDefinition {
@@ -33,5 +40,7 @@ struct TableDefinition {
 
 // Of whatever is no table's definition: without constraints.
 TableDefinition DefinitionOf(std::string_view create_table);
+// The same definition, with NOT NULL on these columns.
+std::string WithNotNull(std::string_view create_table, const std::vector<std::string>& columns);
 
 }  // namespace hexad::compute::sql

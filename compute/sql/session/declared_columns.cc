@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "compute/sql/functions/kept_values.h"
 #include "compute/sql/language/result_name.h"
 #include "compute/sql/values/pg_types.h"
 
@@ -20,6 +21,7 @@ DeclaredColumn ReadDeclaration(const char* name, const char* declared) {
   if (declared == nullptr) return column;
   column.declared = declared;
   column.room = RoomOf(declared);
+  if (column.type == kNumeric) column.scale = KeptTypeOf(declared).Scale();
   return column;
 }
 

@@ -19,6 +19,7 @@ struct DeclaredColumn {
   std::string result_name;              // as a client is told
   Oid type = kUnspecified;              // TypeOfDeclared(declared)
   size_t room = 0;                      // of a char(5): 5; 0: it is none
+  int scale = 0;                        // of a numeric(10,2): 2
 };
 
 class DeclaredColumns {

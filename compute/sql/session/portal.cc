@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/values/encoding.h"
 #include "compute/sql/values/sql_state.h"
 #include "quorum/base/check.h"
@@ -52,6 +53,7 @@ std::vector<Column> ColumnsOf(const PreparedStatement& prepared,
   std::vector<Column> columns(declared.size());
   for (size_t i = 0; i < declared.size(); ++i) {
     columns[i].name = declared[i].result_name;
+    columns[i].scale = declared[i].scale;
     const bool inferred = i < prepared.result_types.size();
     SetType(columns[i], declared[i].declared.has_value() ? uint32_t{declared[i].type}
                         : inferred                       ? prepared.result_types[i]
@@ -111,6 +113,21 @@ std::optional<Report> Portal::Misfit(const Bind& bind) const {
     }
   }
   return std::nullopt;
+}
+
+bool Portal::NeedsZone(const Bind& bind) const {
+  for (size_t i = 0; i < std::min(bind.values.size(), prepared_->column_types.size()); ++i) {
+    if (!bind.values[i].has_value()) continue;
+    const uint32_t given = prepared_->types[i];
+    const uint32_t column = prepared_->column_types[i];
+    const uint32_t wanted = column == kUnknown ? uint32_t{kDate} : column;  // compared with a date
+    if (CastNeedsZone(given, wanted)) return true;
+    const bool text =
+        FormatOf(bind.formats, i) == Format::kText || given == kText || given == kVarchar;
+    const std::string_view value = *bind.values[i];
+    if (text && (TextNeedsZone(given, value) || TextNeedsZone(wanted, value))) return true;
+  }
+  return false;
 }
 
 absl::Status Portal::BindValues(const Bind& bind) {

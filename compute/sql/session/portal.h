@@ -58,12 +58,19 @@ class Portal {
   // Its rows are a COPY's lines.
   bool copies_out() const { return prepared_->copy.has_value() && !prepared_->copy->from; }
   sqlite3_stmt* statement() const { return statement_.get(); }
+  // SQLite's ADD COLUMN has a result column if it checks the table's rows.
+  bool has_columns() const {
+    return statement_ != nullptr && sqlite3_column_count(statement()) > 0 &&
+           words().tag != "ALTER TABLE";
+  }
   bool writes() const {
     return statement_ != nullptr && (!before().empty() || sqlite3_stmt_readonly(statement()) == 0);
   }
 
   // Why `bind` is none for this statement: its counts and lengths, or text that is not UTF-8.
   std::optional<Report> Misfit(const Bind& bind) const;
+  // A parameter's value depends on the session's time zone. REQUIRES: !Misfit(bind).
+  bool NeedsZone(const Bind& bind) const;
   // REQUIRES: !Misfit(bind). INVALID_ARGUMENT: a value that is none of its type.
   absl::Status BindValues(const Bind& bind);
 

@@ -196,7 +196,7 @@ class Session {
   void EnterImplicit();
   bool LeaveImplicit();  // false: what it did could not be committed
   bool Set(const StatementWords& words);
-  bool SetConstraints(std::string_view when);
+  bool SetConstraints(std::string_view when, bool all);
   bool Show(const StatementWords& words);
   void Deallocate(const StatementWords& words);
   bool Discard(const StatementWords& words);

@@ -8,6 +8,7 @@
 #include "compute/sql/language/dialect.h"
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/session/session.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/typing/statement_types.h"
 #include "compute/sql/typing/stored_columns.h"
 #include "compute/sql/values/encoding.h"
@@ -182,6 +183,9 @@ bool Session::InsertRow() {
   }
   for (size_t i = 0; i < row.size(); ++i) {
     if (row[i].has_value() && !IsUtf8(*row[i])) return FailCopy(NotUtf8(*row[i]));
+    if (settings_.HasZone() && row[i].has_value() && TextNeedsZone(columns[i].type, *row[i])) {
+      return fail_in_column(i, ZoneRefusal());
+    }
     const absl::Status bound =
         BindValue(statement, static_cast<int>(i) + 1, columns[i].type, Format::kText, row[i]);
     if (!bound.ok()) return fail_in_column(i, ReportOfValue(bound, kBadText));

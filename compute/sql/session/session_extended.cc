@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/sql/session/session.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/values/sql_state.h"
 
 namespace hexad::compute::sql {
@@ -89,6 +90,10 @@ Session::Next Session::On(const Bind& bind) {
     Fail(*std::move(refusal));
     return skip();
   }
+  if (settings_.HasZone() && (*portal)->NeedsZone(bind)) {
+    Fail(ZoneRefusal());
+    return skip();
+  }
   if (const absl::Status bound = (*portal)->BindValues(bind); !bound.ok()) {
     Fail(ReportOfValue(bound, kBadBinary));
     return skip();
@@ -107,8 +112,7 @@ bool Session::DescribesItself(const Portal& portal) {
     answers.RowDescription(std::vector<Column>{{name, kText, -1, Format::kText}});
     return true;
   }
-  const bool rows = portal.statement() != nullptr && !portal.copies_out() &&
-                    sqlite3_column_count(portal.statement()) > 0;
+  const bool rows = portal.has_columns() && !portal.copies_out();
   if (!rows) answers.NoData();
   return !rows;
 }

@@ -5,15 +5,19 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/language/dialect.h"
+#include "compute/sql/language/edited_statement.h"
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/session/session.h"
 #include "compute/sql/typing/operand_types.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/typing/statement_types.h"
 #include "compute/sql/values/encoding.h"
 #include "compute/sql/values/sql_state.h"
 
 namespace hexad::compute::sql {
 namespace {
+
+constexpr std::string_view kNoSuchConflictTarget = "42P10";
 
 // The passes over a statement rely on a bounded depth. Before 3.46, SQLite's parser enforced this
 // one; now neither parentheses nor unary plus count toward any limit of its own.
@@ -33,6 +37,27 @@ bool IsNestedTooDeeply(std::string_view sql) {
   return false;
 }
 
+// An upsert's target matches an expression index only once it is fitted, as the index was. Until
+// then, SQLite checks the statement without it. Fit always prepares an upsert again.
+SqlConnection::Prepared PrepareUnfitted(SqlConnection& connection, std::string_view sql,
+                                        bool lasting) {
+  auto prepared = connection.Prepare(sql, lasting);
+  if (prepared.result != SQLITE_ERROR ||
+      connection.LastReport(prepared.result).sqlstate != kNoSuchConflictTarget) {
+    return prepared;
+  }
+  EditedStatement statement(sql);
+  bool target = false;
+  for (size_t i = 1; i < statement.size(); ++i) {
+    if (statement.IsWord(i, "DO")) target = false;
+    if (target) statement.Drop(i);
+    if (statement.IsWord(i - 1, "ON") && statement.IsWord(i, "CONFLICT")) target = true;
+  }
+  prepared = connection.Prepare(statement.Text(), lasting);
+  prepared.rest = sql.substr(statement.length());
+  return prepared;
+}
+
 }  // namespace
 
 std::shared_ptr<PreparedStatement> Session::PrepareFirst(std::string_view& sql, bool lasting) {
@@ -46,13 +71,14 @@ std::shared_ptr<PreparedStatement> Session::PrepareFirst(std::string_view& sql, 
     return copies && !PrepareCopy(*prepared, lasting) ? nullptr : prepared;
   }
   Translation translation = Translate(words.text);
+  if (translation.needs_zone && settings_.HasZone()) translation.refusal = ZoneRefusal();
   if (translation.refusal.has_value()) {
     Fail(*translation.refusal);
     return nullptr;
   }
   if (translation.text.has_value()) return PrepareTranslated(sql, std::move(translation), lasting);
   ChooseSnapshot(/*writes=*/false);
-  auto first = connection_->Prepare(words.text, lasting);
+  auto first = PrepareUnfitted(*connection_, words.text, lasting);
   if (first.result != SQLITE_OK) {
     Fail(connection_->LastReport(first.result));
     return nullptr;
@@ -84,7 +110,7 @@ std::shared_ptr<PreparedStatement> Session::PrepareTranslated(std::string_view& 
     return prepared;
   }
   ChooseSnapshot(/*writes=*/false);
-  auto only = connection_->Prepare(prepared->text, lasting);
+  auto only = PrepareUnfitted(*connection_, prepared->text, lasting);
   if (only.result != SQLITE_OK) {
     Fail(connection_->LastReport(only.result));
     return nullptr;
@@ -100,6 +126,7 @@ bool Session::Fit(StatementPtr& statement, std::string& text, PreparedStatement&
     Fail(kTooLarge, "the statement is nested more than 100 levels deep");
     return false;
   }
+  connection_->facts().has_zone = settings_.HasZone();
   Fitted fitted = FitOperands(*connection_, text, prepared.types, prepared.column_types);
   if (fitted.refusal.has_value()) Fail(*fitted.refusal);
   if (!fitted.text.has_value()) return !fitted.refusal.has_value();
@@ -147,6 +174,7 @@ bool Session::RunBefore(const Portal& portal) {
   if (portal.before().empty() || portal.begun()) return true;
   EnterImplicit();
   ChooseSnapshot(/*writes=*/true);
+  connection_->LoadCatalogue();  // they may write to tables whose indexes call its functions
   for (const std::string& sql : portal.before()) {
     const int result = connection_->Run(sql);
     if (result == SQLITE_OK) continue;
@@ -235,7 +263,7 @@ Session::RunEnd Session::RunStatement(Portal& portal, uint64_t up_to, bool descr
   gave_up_ = false;
   if (!RunBefore(portal)) return RunEnd::kFailed;
   if (!portal.prepared().copy_columns.empty()) return BeginCopyIn(portal);
-  const bool rows = sqlite3_column_count(portal.statement()) > 0;
+  const bool rows = portal.has_columns();
   tells_ = tells_ || rows;
   // SQLite would commit when the statement is let go of, also after a failure or half of its rows.
   if (rows && portal.writes()) EnterImplicit();

@@ -7,6 +7,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "compute/sql/language/dialect_passes.h"
+#include "compute/sql/language/table_constraints.h"
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/session/session.h"
 #include "compute/sql/values/sql_state.h"
@@ -42,6 +44,27 @@ std::span<const std::string_view> ModesIn(std::span<const std::string_view> begi
 }
 
 constexpr std::array<std::string_view, 3> kOfTransaction = {"LOCAL", "TRANSACTION", "CONSTRAINTS"};
+
+constexpr char kTablesWithKeys[] =
+    "select sql from (select * from sqlite_schema union all select * from sqlite_temp_schema)"
+    " where type = 'table' and instr(lower(sql), 'references')";
+
+// Which kinds these tables have.
+struct ForeignKeys {
+  bool immediate = false;  // whatever SET CONSTRAINTS says
+  bool to_defer = false;   // DEFERRABLE INITIALLY IMMEDIATE
+};
+ForeignKeys ForeignKeysOf(const std::vector<std::string>& create_tables) {
+  ForeignKeys keys;
+  for (const std::string& sql : create_tables) {
+    for (const TableConstraint& key : DefinitionOf(sql).constraints) {
+      if (key.kind != TableConstraint::Kind::kForeignKey) continue;
+      keys.immediate = keys.immediate || !key.deferrable || key.restricts;
+      keys.to_defer = keys.to_defer || (key.deferrable && !key.initially_deferred);
+    }
+  }
+  return keys;
+}
 
 }  // namespace
 
@@ -247,7 +270,9 @@ bool Session::Set(const StatementWords& words) {
     answers.Notice(Warning(kNoTransaction,
                            absl::StrCat("SET ", what, " can only be used in transaction blocks")));
   }
-  if (what == "CONSTRAINTS") return SetConstraints(tokens.back());
+  if (what == "CONSTRAINTS") {
+    return SetConstraints(tokens.back(), /*all=*/tokens.size() > 2 && SameWord(tokens[2], "ALL"));
+  }
   const bool only_reads = settings_.ReadOnly() && connection_->file().lock() != FileLock::kNone;
   const absl::Status set = settings_.Change(words.text, answers);
   if (!set.ok()) {
@@ -265,15 +290,27 @@ bool Session::Set(const StatementWords& words) {
 }
 
 // Of foreign keys. SQLite defers all of them or those that were declared so, to the commit.
-bool Session::SetConstraints(std::string_view when) {
+bool Session::SetConstraints(std::string_view when, bool all) {
   const bool later = SameWord(when, "DEFERRED");
   if (!later && connection_->HasBrokenKeys()) {
     Fail("23503", "FOREIGN KEY constraint failed");
     return false;
   }
   if (transaction_ == Transaction::kNone) return true;
-  return connection_->Run(later ? "pragma defer_foreign_keys = on"
-                                : "pragma defer_foreign_keys = off") == SQLITE_OK;
+  std::vector<std::string> tables;
+  ChooseSnapshot(/*writes=*/false);
+  int result = later ? connection_->ReadTexts(kTablesWithKeys, tables) : SQLITE_OK;
+  const ForeignKeys keys = ForeignKeysOf(tables);
+  if (keys.to_defer && (keys.immediate || !all)) {
+    Fail(NotSupported("deferring only some foreign keys",
+                      "declare them DEFERRABLE INITIALLY DEFERRED"));
+    return false;
+  }
+  if (result == SQLITE_OK && (keys.to_defer || !later)) {
+    result = connection_->Run(absl::StrCat("pragma defer_foreign_keys = ", later ? "on" : "off"));
+  }
+  if (result != SQLITE_OK) Fail(connection_->LastReport(result));
+  return result == SQLITE_OK;
 }
 
 bool Session::Show(const StatementWords& words) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/language/tokens.h"
 #include "compute/sql/session/time_setting.h"
 #include "compute/sql/values/types.h"
 
@@ -44,6 +45,25 @@ bool ShowsOtherwise(std::string_view name, const std::string& value) {
   return name == "datestyle" && (has("sql") || has("postgres") || has("german"));
 }
 
+// PostgreSQL would find other tables, skip foreign keys, drop privileges or return other values.
+bool ActsOtherwise(std::string_view name, const std::string& value) {
+  if (name == "session_replication_role") return SameWord(value, "replica");
+  if (name == "role") return !value.empty() && !SameWord(value, "none");
+  if (name == "quote_all_identifiers" || name == "transform_null_equals") {
+    return ReadBool(value).value_or(false);
+  }
+  if (name == "array_nulls") return !ReadBool(value).value_or(true);
+  if (name != "search_path") return name == "seed";
+  // A client that lists no schema of tables, such as pg_dump, qualifies every name.
+  bool others = false;
+  for (const std::string_view token : TokensOf(value)) {
+    const std::string schema = Unquoted(token);
+    if (SameWord(schema, "public")) return false;
+    others = others || (schema != "," && !schema.empty() && !schema.starts_with("pg_"));
+  }
+  return others;
+}
+
 // Whatever encoding it comes in, it can be shown to every client.
 std::string InAscii(std::string text) {
   std::ranges::replace_if(text, [](unsigned char byte) { return !absl::ascii_isprint(byte); }, '?');
@@ -75,10 +95,15 @@ absl::StatusOr<std::string> Switch(const std::string& name, const std::string& v
 }  // namespace
 
 bool IsUtc(std::string_view zone) {
-  constexpr std::array<std::string_view, 14> kNames = {
-      "UTC", "Etc/UTC", "GMT",   "Etc/GMT", "UCT",    "Etc/UCT",   "Z",
-      "0",   "+00",     "+0:00", "+00:00",  "-00:00", "Universal", "Zulu"};
+  constexpr std::array<std::string_view, 18> kNames = {
+      "UTC",       "UTC0",      "UCT",  "GMT", "GMT0", "GMT+0", "GMT-0", "GMT+00:00", "GMT-00:00",
+      "Greenwich", "Universal", "Zulu", "Z",   "0",    "+00",   "+0:00", "+00:00",    "-00:00"};
+  if (SameWord(zone.substr(0, 4), "Etc/")) zone.remove_prefix(4);
   return std::ranges::any_of(kNames, [&](std::string_view name) { return SameWord(name, zone); });
+}
+
+std::string StartupZone(const std::string& zone) {
+  return zone.empty() || IsUtc(zone) ? "UTC" : InAscii(zone);
 }
 
 bool IsIsolationLevel(std::string_view name) {
@@ -98,7 +123,7 @@ absl::StatusOr<std::string> SettingValue(const std::string& name, const std::str
                                                  "\" is not supported: a session's times are in "
                                                  "UTC; convert them where they are shown"));
   }
-  if (ShowsOtherwise(name, value)) {
+  if (ShowsOtherwise(name, value) || ActsOtherwise(name, value)) {
     return absl::UnimplementedError(absl::StrCat(name, " = ", value, " is not supported"));
   }
   if (Among(kLevels, name)) {

@@ -24,6 +24,9 @@ bool IsIsolationLevel(std::string_view name);
 // All names of the time zone that there is.
 bool IsUtc(std::string_view zone);
 
+// A startup message's time zone as it is shown. Any is accepted: see typing/session_zone.h.
+std::string StartupZone(const std::string& zone);
+
 // What a client puts into its startup message's "options": "-c x=y --a-b=c", where a backslash
 // keeps a blank.
 std::vector<std::pair<std::string, std::string>> SettingsInOptions(std::string_view options);

@@ -107,7 +107,7 @@ absl::Status Settings::Start(const StartupMessage& startup) {
   Answers answers(ignored);
   for (const auto& [name, value] : asked) {
     const bool servers = std::ranges::count(kServers, Lower(name)) > 0;
-    // Drivers fill in their machine's, unasked: they are told what it is.
+    if (Lower(name) == "timezone") Assign("timezone", StartupZone(value), answers);
     if (servers || Lower(name) == "timezone") continue;
     const bool quoted = Lower(name) == "client_encoding";  // by asyncpg
     const absl::Status set =
@@ -169,7 +169,8 @@ absl::Status Settings::Set(const std::string& name, const std::string& value, Sc
   if (values_.size() >= kMostNames && !values_.contains(name)) {
     return absl::ResourceExhaustedError("a session has no more than 256 parameters");
   }
-  auto checked = SettingValue(name, value);
+  const bool startup_zone = name == "timezone" && value == at_start_.at(name);
+  auto checked = startup_zone ? absl::StatusOr<std::string>(value) : SettingValue(name, value);
   if (!checked.ok()) return checked.status();
   const bool of_transaction = name.starts_with("transaction_");
   Put(name, *std::move(checked), of_transaction ? Scope::kTransaction : scope, answers);
@@ -274,6 +275,7 @@ void Settings::Assign(const std::string& name, std::optional<std::string> value,
   const bool changes = is != *value;
   is = *std::move(value);
   if (name == kStatementTimeout) for_statement_ = TimeOf(kStatementTimeout);
+  if (name == "timezone") has_zone_ = is != "UTC";
   if (name == kReadOnly) read_only_ = is == "on";
   for (const std::string_view told : kTold) {
     if (changes && Lower(told) == name) answers.ParameterStatus(told, is);

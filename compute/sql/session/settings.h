@@ -61,6 +61,8 @@ class Settings {
 
   // Of the transaction, or of the next one if there is none.
   bool ReadOnly() const { return read_only_; }
+  // The time zone is not UTC, which only the startup message can choose.
+  bool HasZone() const { return has_zone_; }
   // Zero: for ever.
   Duration IdleInTransaction() const;
   Duration ForPlace() const;
@@ -93,6 +95,7 @@ class Settings {
   // Of values_, at hand: every statement asks.
   Duration for_statement_;
   bool read_only_;
+  bool has_zone_ = false;
 };
 
 }  // namespace hexad::compute::sql

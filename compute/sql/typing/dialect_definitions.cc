@@ -10,8 +10,10 @@
 #include "compute/sql/language/dialect_passes.h"
 #include "compute/sql/language/operand_ranges.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/language/table_constraints.h"
 #include "compute/sql/language/time_calls.h"
 #include "compute/sql/typing/operand_types.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/typing/stored_columns.h"
 #include "compute/sql/values/pg_types.h"
 #include "compute/sql/values/types.h"
@@ -107,7 +109,7 @@ class Definition {
   using Range = std::pair<size_t, size_t>;
 
   std::optional<Report> TableItem(size_t begin, size_t end, Range table) {
-    if (Is(begin, "EXCLUDE")) return NotSupported("EXCLUDE", "use UNIQUE, or a trigger");
+    if (Is(begin, "EXCLUDE")) return NotSupported("EXCLUDE", "use UNIQUE");
     if (Is(begin, "LIKE")) return NotSupported("LIKE", "use CREATE TABLE ... AS SELECT");
     for (const char* word : {"PRIMARY", "UNIQUE", "CHECK", "FOREIGN", "CONSTRAINT"}) {
       if (Is(begin, word)) return std::nullopt;
@@ -140,10 +142,26 @@ class Definition {
       size_t after = identity;
       while (!Is(after, "IDENTITY")) ++after;
       ++after;
+      if (Opens(after) && !CountsFromOne(after)) {
+        return NotSupported("an identity with another start, increment or range",
+                            "ids count up from 1: leave out the sequence's options");
+      }
       if (Opens(after)) after = statement_.Matching(after) + 1;
       statement_.DropFrom(identity, after);
     }
     return std::nullopt;
+  }
+
+  // (START WITH 1 INCREMENT BY 1 MAXVALUE 2147483647 CACHE 20)
+  bool CountsFromOne(size_t open) const {
+    constexpr size_t kDigitsOfInt4 = 10;
+    for (size_t i = open + 1; i < statement_.Matching(open); ++i) {
+      const Token& token = statement_[i];
+      const bool usual = Is(i - 1, "MAXVALUE") ? token.text.size() >= kDigitsOfInt4
+                                               : token.text == "1" || Is(i - 1, "CACHE");
+      if (token.Is("-") || (token.kind == TokenKind::kNumber && !usual)) return false;
+    }
+    return true;
   }
 
   static Report CountsElsewhere() {
@@ -228,6 +246,8 @@ class Definition {
       if (checked && alone && !std::string_view(kNeverGivenId).ends_with(literal.text)) {
         if (auto refusal = LiteralError(known->oid, Unquoted(literal.text))) return refusal;
       }
+      translation_.needs_zone |=
+          known != nullptr && TextNeedsZone(known->oid, Unquoted(literal.text));
       if (constant.has_value()) statement_.DropFrom(i + 2, TypeAt(statement_, i + 3).end);
       auto kept = KeptLiteral(TypeOfDeclared(type.c_str()), Unquoted(literal.text));
       if (!kept.has_value()) kept = constant;
@@ -331,9 +351,20 @@ class Definition {
       name = primary ? absl::StrCat(table, "_pkey")
                      : absl::StrCat(table, "_", Name(columns + 1), "_key");
     }
+    if (primary) AskBefore("pg_before_key", QuotedText(table), KeyColumns(columns));
     statement_.DropFrom(0, columns);
-    statement_.Replace(0, absl::StrCat("CREATE UNIQUE INDEX \"", name, "\" ON \"", table, "\" "));
+    statement_.Replace(0, absl::StrCat("CREATE UNIQUE INDEX ", QuotedName(name), " ON ",
+                                       QuotedName(table), " ", primary ? kAddedPrimaryKey : ""));
     return std::nullopt;
+  }
+
+  // The tokens of a and b in "(a, b)".
+  std::vector<size_t> KeyColumns(size_t open) const {
+    std::vector<size_t> names;
+    for (size_t i = open; i < statement_.Matching(open); ++i) {
+      if (i == open || statement_[i].Is(",")) names.push_back(i + 1);
+    }
+    return names;
   }
 
   // Several are empty when the last one's turn comes: pg_before_truncate.

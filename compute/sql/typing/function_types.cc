@@ -64,7 +64,7 @@ constexpr std::array kFunctions = {
     Functions{
         {Gives::kFirst},
         " abs first_value last_value nth_value nullif pg_only pg_array_join array_append array_cat "
-        "array_remove array_replace "},
+        "array_remove array_replace pg_number "},
     Functions{{Gives::kAnyOf},
               " coalesce greatest ifnull least max min mod pg_mod pg_quotient pg_remainder "},
     Functions{{Gives::kFraction}, " ceil ceiling floor pg_round round trunc "},

@@ -51,6 +51,10 @@ std::optional<Report> OneType::Case(size_t at) const {
 // SELECT 1 UNION SELECT '2': each column is of one type.
 std::optional<Report> OneType::Joined(size_t word) const {
   const auto& selects = types_.SelectsAround(word);
+  // The first operator has matched all of them.
+  if (selects.size() > 1 && !selects[1].empty() && selects[1].front().begin < word) {
+    return std::nullopt;
+  }
   for (size_t column = 0; !selects.empty() && column < selects.front().size(); ++column) {
     std::vector<TokenRange> values;
     for (const auto& items : selects) {

@@ -11,15 +11,18 @@
 #include "compute/sql/language/dialect_passes.h"
 #include "compute/sql/language/operand_ranges.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/typing/definition_types.h"
 #include "compute/sql/typing/division.h"
 #include "compute/sql/typing/inserted_items.h"
 #include "compute/sql/typing/json_making.h"
 #include "compute/sql/typing/narrow_columns.h"
 #include "compute/sql/typing/null_order.h"
+#include "compute/sql/typing/number_operands.h"
 #include "compute/sql/typing/number_sums.h"
 #include "compute/sql/typing/one_type.h"
 #include "compute/sql/typing/query_rules.h"
 #include "compute/sql/typing/scalar_queries.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/typing/statement_types.h"
 #include "compute/sql/typing/stored_values.h"
 #include "compute/sql/typing/time_sums.h"
@@ -81,10 +84,11 @@ namespace {
 class Operands {
  public:
   Operands(SqlConnection& connection, std::string_view statement, std::vector<uint32_t>& types,
-           std::vector<uint32_t>& columns)
+           std::vector<uint32_t>& columns, const NewColumns* new_columns)
       : connection_(connection),
         statement_(statement),
-        types_(connection, statement_),
+        new_columns_(new_columns),
+        types_(connection, statement_, new_columns),
         times_(statement_, types_),
         operators_(statement_, types_),
         divisions_(statement_, types_),
@@ -116,6 +120,7 @@ class Operands {
       if (kind == TokenKind::kNumber) CheckLiteral(i, kFloat8);
       if (statement_[i].Is("(")) Listed(i);
       if (statement_[i].Is("(")) OfTimeSum(i);
+      if (statement_[i].Is("(") && Is(i - 1, "UNNEST")) TypeElements(i);
       if (statement_[i].Is("(")) TypeJsonArguments(statement_, types_, i - 1);
       const bool assigns = keeps_ && statement_[i].Is("=");
       auto refusal = RefusalAt(i, assigns);
@@ -142,12 +147,33 @@ class Operands {
     }
     if (bad_literal_.has_value()) return Refused(*bad_literal_);
     if (auto refusal = stored_.Fit()) return Refused(*std::move(refusal));
-    if (!statement_.changed()) return {};
-    return {statement_.Text(), stored_.before(), std::nullopt};
+    return Finish();
   }
 
  private:
   static Fitted Refused(Report why) { return {.refusal = std::move(why)}; }
+
+  // The checks that read the statement as SQLite will get it.
+  Fitted Finish() {
+    const bool guards = HasDoubtfulOperands(statement_, types_);
+    if (types_.Exhausted()) {
+      return Refused({.sqlstate = kTooLarge,
+                      .message = "the statement is too complex to infer its types",
+                      .hint = "split it into several statements"});
+    }
+    // A view computes nothing until it is read, and is checked then.
+    const bool view = Is(0, "CREATE") && !Is(1, "TABLE") && !Is(2, "TABLE");
+    const bool has_zone = connection_.facts().has_zone && !view;
+    const bool rewritten = statement_.changed() || guards || upserts_;
+    if (!rewritten && !has_zone) return {};
+    std::string text = statement_.Text();
+    if (has_zone && (stored_.needs_zone() || StatementNeedsZone(connection_, text, new_columns_))) {
+      return Refused(ZoneRefusal());
+    }
+    if (!rewritten) return {};
+    if (guards) text = WithNumberChecks(connection_, text, new_columns_);
+    return {std::move(text), stored_.before(), std::nullopt};
+  }
 
   // What PostgreSQL does not have; operators that it understands otherwise are changed.
   std::optional<Report> RefusalAt(size_t i, bool assigns) {
@@ -176,6 +202,10 @@ class Operands {
     if (Is(i, "SET") || (inserts && Is(i, "VALUES"))) keeps_ = true;
     const bool tables = Is(i, "FROM") && !Is(i - 1, "DISTINCT");
     if (Is(i, "WHERE") || tables || Is(i, "RETURNING")) keeps_ = false;
+    if (Is(i, "CONFLICT") && Is(i - 1, "ON")) {
+      keeps_ = false;  // its target must read as the index does
+      upserts_ = true;
+    }
     if (statement_[i].Is("(") && Is(i + 1, "SELECT")) {
       around_.emplace_back(statement_.Matching(i), keeps_);
       keeps_ = false;
@@ -223,6 +253,11 @@ class Operands {
                           written.find_first_of("eE") < written.find_first_of("xX");
     if (bad_literal_.has_value() || !(exponent || written.starts_with('\''))) return;
     bad_literal_ = LiteralError(type, Unquoted(written));
+    CheckZone(type, Unquoted(written));
+  }
+
+  void CheckZone(uint32_t type, const std::string& literal) {
+    if (connection_.facts().has_zone && TextNeedsZone(type, literal)) bad_literal_ = ZoneRefusal();
   }
 
   void GiveLiteral(size_t i, uint32_t type) {
@@ -230,6 +265,7 @@ class Operands {
     if (!written.starts_with('\'')) return;
     const std::string text = Unquoted(written);
     if (!CheckText({WidestOf(type)}, text).ok()) CheckLiteral(i, type);
+    CheckZone(type, text);
     if (const auto kept = KeptLiteral(type, text); kept.has_value()) {
       statement_.Replace(i, *kept);
     } else if (!IsValueOf(type, text)) {  // 'now' or a table's name: cast at run time
@@ -380,9 +416,19 @@ class Operands {
     if (statement_[at + 2].Is(")")) CheckLiteral(at + 1, ArrayOf(WidestOf(type)));
   }
 
+  // An array's text does not tell its elements' type, so unnest gets it as a second argument.
+  void TypeElements(size_t open) {
+    const size_t close = statement_.Matching(open);
+    const uint32_t element = ElementOf(types_.OfExpression(open + 1, close));
+    if (element == kUnspecified) return;
+    const bool any = Is(open - 6, "IN") && Is(open - 4, "SELECT");  // Unnested has opened a call
+    statement_.Replace(close, absl::StrCat(any ? "), " : ", ", WidestOf(element), ")"));
+  }
+
   void Inserted() {
     const InsertedItems inserted = FindInsertedItems(connection_, statement_, types_);
     std::vector<uint32_t> columns;
+    columns.reserve(inserted.declared.size());
     for (const std::string& declared : inserted.declared) {
       columns.push_back(declared.empty() ? uint32_t{kUnspecified} : TypeInExpressions(declared));
     }
@@ -402,6 +448,7 @@ class Operands {
 
   SqlConnection& connection_;
   EditedStatement statement_;
+  const NewColumns* const new_columns_;
   const StatementTypes types_;
   TimeSums times_;
   TypedOperators operators_;
@@ -417,6 +464,7 @@ class Operands {
   std::vector<uint32_t>& columns_;
   std::optional<Report> bad_literal_;  // the first one
   bool keeps_ = false;
+  bool upserts_ = false;
   std::vector<std::pair<size_t, bool>> around_;  // what follows where a query ends
 };
 
@@ -457,27 +505,42 @@ bool MayHaveWork(std::string_view statement) {
   return capitals && names;
 }
 
+Fitted FitStatement(SqlConnection& connection, std::string_view statement,
+                    std::vector<uint32_t>& types, std::vector<uint32_t>& columns,
+                    const NewColumns* new_columns) {
+  Operands operands(connection, statement, types, columns, new_columns);
+  auto text = operands.WithNarrowColumns(statement);
+  if (!text.has_value()) return operands.Fit();
+  Fitted fitted = Operands(connection, *text, types, columns, new_columns).Fit();
+  if (!fitted.text.has_value() && !fitted.refusal.has_value()) fitted.text = *std::move(text);
+  return fitted;
+}
+
 }  // namespace
+
+Fitted FitQuery(SqlConnection& connection, std::string_view query, const NewColumns& new_columns) {
+  std::vector<uint32_t> none;
+  return FitStatement(connection, query, none, none, &new_columns);
+}
 
 Fitted FitOperands(SqlConnection& connection, std::string_view statement,
                    std::vector<uint32_t>& types, std::vector<uint32_t>& columns) {
   columns.assign(types.size(), kUnspecified);
   const auto token = Tokens(statement).Next();
   const std::string_view first = token.has_value() ? token->text : "";
-  const bool stores = SameWord(first, "INSERT") || SameWord(first, "UPDATE");
-  if (types.empty() && !stores && !MayHaveWork(statement)) return {};
-  if (statement.size() > kMostBytesRead) return {};
-  bool looks = SameWord(first, "CREATE") && CreatesFromQuery(statement);
-  for (const char* word : {"SELECT", "INSERT", "REPLACE", "UPDATE", "DELETE", "WITH", "VALUES"}) {
-    looks = looks || SameWord(first, word);
+  if (SameWord(first, "CREATE") || SameWord(first, "ALTER")) {
+    if (!CreatesFromQuery(statement)) return FitDefinition(connection, statement);
+    Fitted fitted = FitStatement(connection, statement, types, columns, nullptr);
+    if (fitted.refusal.has_value() || WordsOf(statement).tag != "CREATE TABLE") return fitted;
+    return FitTableFromQuery(connection, fitted.text.value_or(std::string(statement)));
   }
-  if (!looks) return {};
-  Operands operands(connection, statement, types, columns);
-  auto text = operands.WithNarrowColumns(statement);
-  if (!text.has_value()) return operands.Fit();
-  Fitted fitted = Operands(connection, *text, types, columns).Fit();
-  if (!fitted.text.has_value()) fitted.text = *std::move(text);
-  return fitted;
+  const bool stores = SameWord(first, "INSERT") || SameWord(first, "UPDATE");
+  const bool has_zone = connection.facts().has_zone;
+  if (types.empty() && !stores && !has_zone && !MayHaveWork(statement)) return {};
+  for (const char* word : {"SELECT", "INSERT", "REPLACE", "UPDATE", "DELETE", "WITH", "VALUES"}) {
+    if (SameWord(first, word)) return FitStatement(connection, statement, types, columns, nullptr);
+  }
+  return {};
 }
 
 }  // namespace hexad::compute::sql

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "compute/sql/catalogue/sql_connection.h"
+#include "compute/sql/typing/statement_types.h"
 #include "compute/sql/values/wire.h"
 
 namespace hexad::compute::sql {
@@ -33,7 +34,10 @@ struct Fitted {
 // `types`: of $1, $2 ...; those that are kUnspecified are found, as far as the words tell.
 // `columns`: in what form each is kept or compared, whatever its client sends. Gives the statement
 // with its values as their columns keep them, and its operators as PostgreSQL understands them.
+// An upsert always gets a text.
 Fitted FitOperands(SqlConnection& connection, std::string_view statement,
                    std::vector<uint32_t>& types, std::vector<uint32_t>& columns);
+// The same for a query without parameters, over a table whose definition has not run yet.
+Fitted FitQuery(SqlConnection& connection, std::string_view query, const NewColumns& new_columns);
 
 }  // namespace hexad::compute::sql

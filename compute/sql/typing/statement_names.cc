@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "compute/sql/language/dialect_passes.h"
 #include "compute/sql/language/statement_words.h"
 #include "compute/sql/typing/statement_types.h"
@@ -17,12 +18,16 @@ namespace {
 
 constexpr size_t kMostSources = 64;
 constexpr size_t kAsking = 50;  // SQLite is asked, which may take a statement
+// How many tokens inference may look at: so many, and so many more for each one of the statement.
+constexpr size_t kBaseBudget = 2'000'000;
+constexpr size_t kBudgetPerToken = 20;
 
 std::string Lower(std::string_view text) { return absl::AsciiStrToLower(std::string(text)); }
 
 bool BeginsQuery(const EditedStatement& statement, size_t i) {
   return statement[i].Is("(") &&
-         (statement.IsWord(i + 1, "SELECT") || statement.IsWord(i + 1, "WITH"));
+         (statement.IsWord(i + 1, "SELECT") || statement.IsWord(i + 1, "WITH") ||
+          statement.IsWord(i + 1, "VALUES"));
 }
 
 // Tables follow. "DO UPDATE SET" and "IS DISTINCT FROM" name none.
@@ -34,8 +39,19 @@ bool Introduces(const EditedStatement& statement, size_t i) {
 
 }  // namespace
 
-StatementTypes::StatementTypes(SqlConnection& connection, const EditedStatement& statement)
-    : connection_(connection), statement_(statement) {
+std::optional<std::string> NewColumns::DeclaredType(SqlConnection& connection,
+                                                    const std::string& of,
+                                                    const std::string& column) const {
+  const auto found = SameWord(of, table) ? declared.find(Lower(column)) : declared.end();
+  return found != declared.end() ? found->second : connection.DeclaredType(of, column);
+}
+
+StatementTypes::StatementTypes(SqlConnection& connection, const EditedStatement& statement,
+                               const NewColumns* new_columns)
+    : connection_(connection),
+      statement_(statement),
+      new_columns_(new_columns),
+      budget_(kBaseBudget + kBudgetPerToken * statement.size()) {
   FindQueries();
   for (size_t i = 0; i < statement_.size(); ++i) {
     if (Introduces(statement_, i)) AddSources(i + 1, query_of_[i]);
@@ -90,12 +106,26 @@ bool StatementTypes::MayMiss(size_t join, size_t query) {
   return full || Is(kind, "LEFT");
 }
 
+// "JOIN b ON a.id = b.id, c": a comma may follow, unless another JOIN or a clause does.
+size_t StatementTypes::EndOfJoinCondition(size_t at) const {
+  if (!IsOneOf(at, {"ON", "USING"})) return at;
+  while (at < statement_.size() && !statement_[at].Is(",") && !statement_[at].Is(")") &&
+         !IsOneOf(at, {"JOIN", "WHERE", "GROUP", "ORDER", "HAVING", "WINDOW", "LIMIT", "UNION",
+                       "EXCEPT", "INTERSECT", "RETURNING", "CONFLICT"})) {
+    at = Next(at);
+  }
+  return at;
+}
+
 // "a, b AS c, (SELECT ...) d (x, y)"
 void StatementTypes::AddSources(size_t at, size_t query) {
   const bool filled = Is(at - 1, "INTO");  // what opens behind its name are columns
   const bool may_miss = MayMiss(at - 1, query);
   for (;; ++at) {
     Source source{query, "", "", std::nullopt, {}, may_miss};
+    for (; statement_[at].Is("(") && !BeginsQuery(statement_, at); ++at) {
+      queries_[query].knows_all = false;  // (a JOIN b): an alias or more tables may follow
+    }
     const bool call = statement_[at + 1].Is("(") && !filled;
     if (sources_.size() == kMostSources) {
       queries_[query].knows_all = false;
@@ -104,8 +134,9 @@ void StatementTypes::AddSources(size_t at, size_t query) {
     if (BeginsQuery(statement_, at)) {
       source.of = query_of_[at + 1];
       at = Next(at);
-    } else if (call && Is(at, "UNNEST")) {
-      source.columns = {"value", "ordinality"};  // of what an array has
+    } else if (call && IsOneOf(at, {"UNNEST", "GENERATE_SERIES"})) {
+      source.columns = {"value", "ordinality"};
+      source.function = at;
       at = Next(at + 1);
     } else if (call && IsJsonTable(statement_[at].text)) {
       source.table = std::string(statement_[at].text);
@@ -136,6 +167,7 @@ void StatementTypes::AddSources(size_t at, size_t query) {
       sources_.push_back(sources_.back());
       sources_.back().alias = "excluded";
     }
+    at = EndOfJoinCondition(at);
     if (!statement_[at].Is(",")) return;
   }
 }
@@ -147,9 +179,8 @@ uint32_t StatementTypes::OfName(size_t i) const {
   const std::string of = qualified ? Unquoted(statement_[i - 2].text) : "";
   for (size_t query = query_of_[i];; query = queries_[query].around) {
     const auto type = InQuery(query, column, of);
-    if (!qualified && !queries_[query].knows_all) return kUnspecified;
-    if (type.has_value()) return *type;
-    if (query == 0) return kUnspecified;
+    if (type.has_value()) return *type;  // SQLite has refused an ambiguous name
+    if (query == 0 || (!qualified && !queries_[query].knows_all)) return kUnspecified;
   }
 }
 
@@ -184,7 +215,7 @@ std::string StatementTypes::DeclaredIn(const Source& source, const std::string& 
   const Deeper deeper(depth_);
   if (!source.of.has_value()) {
     if (!source.columns.empty()) return "";
-    return connection_.DeclaredType(source.table, column).value_or("");
+    return Declared(source.table, column).value_or("");
   }
   const auto& selects = SelectsOf(*source.of);
   for (size_t i = 0; !selects.empty() && i < selects.front().size(); ++i) {
@@ -225,17 +256,51 @@ std::optional<uint32_t> StatementTypes::InTable(const std::string& table,
   const auto [known, is_new] = declared_.try_emplace(std::pair(table, column));
   if (!is_new) return known->second;
   if (IsTooMuch(kAsking)) return known->second = kUnspecified;
-  const auto declared = connection_.DeclaredType(table, column);
-  if (declared.has_value()) known->second = TypeInExpressions(*declared);
-  return known->second;
+  const auto declared = Declared(table, column);
+  if (!declared.has_value()) return std::nullopt;
+  return known->second = declared->empty() ? InView(table, column) : TypeInExpressions(*declared);
+}
+
+std::optional<std::string> StatementTypes::Declared(const std::string& table,
+                                                    const std::string& column) const {
+  return new_columns_ == nullptr ? connection_.DeclaredType(table, column)
+                                 : new_columns_->DeclaredType(connection_, table, column);
+}
+
+uint32_t StatementTypes::InView(const std::string& view, const std::string& column) const {
+  const auto [known, is_new] = views_.try_emplace(view);
+  if (is_new) known->second = ColumnsOfView(view);
+  for (const NamedType& one : known->second) {
+    if (SameWord(one.name, column)) return one.type;
+  }
+  return kUnspecified;
+}
+
+// SQLite has no type for a computed column, so this reads the view's query, on the same budget.
+std::vector<NamedType> StatementTypes::ColumnsOfView(const std::string& view) const {
+  const auto definition = connection_.ViewDefinition(view);
+  if (!definition.has_value()) return {};
+  const EditedStatement query(*definition);
+  if (IsTooMuch(query.size())) return {};
+  std::vector<std::string> names;
+  for (TableColumn& one : AllColumns(connection_, view)) names.push_back(std::move(one.name));
+  StatementTypes types(connection_, query);
+  types.depth_ = depth_ + 1;
+  types.looked_at_ = looked_at_;
+  types.budget_ = budget_;
+  std::vector<NamedType> columns;
+  columns.reserve(names.size());
+  for (size_t i = 0; i < names.size(); ++i) columns.push_back({names[i], types.OfResult(names, i)});
+  looked_at_ = types.looked_at_;
+  return columns;
 }
 
 std::optional<uint32_t> StatementTypes::InSource(const Source& source,
                                                  const std::string& column) const {
   const auto is = [&](const std::string& name) { return SameWord(name, column); };
-  if (!source.of.has_value() && !source.columns.empty()) {
-    return std::ranges::any_of(source.columns, is) ? std::optional<uint32_t>(kUnspecified)
-                                                   : std::nullopt;
+  if (source.function != 0) {
+    if (is("value")) return OfSetFunction(source.function);
+    return is("ordinality") ? std::optional<uint32_t>(kInt8) : std::nullopt;
   }
   if (!source.of.has_value()) return InTable(source.table, column);
   const auto& selects = SelectsOf(*source.of);
@@ -303,7 +368,8 @@ std::vector<std::string> StatementTypes::ColumnsOf(const Source& source) const {
   return names;
 }
 
-// Each SELECT's list, for those that UNION, EXCEPT or INTERSECT join.
+// Each SELECT's list, for those that UNION, EXCEPT or INTERSECT join; each row of a subquery's
+// VALUES.
 const std::vector<std::vector<StatementItem>>& StatementTypes::SelectsOf(size_t query) const {
   const auto [known, is_new] = selects_.try_emplace(query);
   if (!is_new) return known->second;
@@ -311,6 +377,14 @@ const std::vector<std::vector<StatementItem>>& StatementTypes::SelectsOf(size_t 
   const Query& of = queries_[query];
   for (size_t i = of.begin; i < of.end; i = Next(i)) {
     if (Is(i, "RETURNING")) selects.assign(1, ItemsFrom(i + 1));
+    for (bool row = query != 0 && Is(i, "VALUES"); row; row = statement_[i + 1].Is(",")) {
+      const size_t open = i + (Is(i, "VALUES") ? 1 : 2);
+      size_t column = 0;
+      for (StatementItem& item : selects.emplace_back(ItemsFrom(open + 1))) {
+        item.name = absl::StrCat("column", ++column);
+      }
+      i = std::max(open, statement_.Matching(open));
+    }
     if (!Is(i, "SELECT")) continue;
     selects.push_back(ItemsFrom(IsOneOf(i + 1, {"DISTINCT", "ALL"}) ? i + 2 : i + 1));
   }
@@ -328,17 +402,27 @@ uint32_t StatementTypes::OfColumn(size_t query, size_t column) const {
   return known_[std::pair(query, column)] = type;
 }
 
-std::vector<uint32_t> StatementTypes::OfResults() const {
-  std::vector<uint32_t> types;
+// By its position. Where "*" hides that, by its name, if no other result has it.
+uint32_t StatementTypes::OfResult(const std::vector<std::string>& names, size_t i) const {
   const auto& selects = SelectsOf(0);
-  if (selects.empty()) return types;
-  for (size_t i = 0; i < selects.front().size(); ++i) {
-    if (statement_[selects.front()[i].end - 1].Is("*")) return {};
-    const uint32_t type = OfColumn(0, i);
-    const bool told = type != kUnknown && !IsArray(type);  // whose values are told as text
-    types.push_back(told ? type : uint32_t{kUnspecified});
+  if (selects.empty()) return kUnspecified;
+  const auto is_all = [&](const StatementItem& item) { return statement_[item.end - 1].Is("*"); };
+  const auto is_same = [&](const std::string& name) { return SameWord(name, names[i]); };
+  uint32_t type = kUnspecified;
+  if (std::ranges::none_of(selects.front(), is_all)) {
+    if (selects.front().size() == names.size()) type = OfColumn(0, i);
+  } else if (selects.size() == 1 && std::ranges::count_if(names, is_same) == 1) {
+    type = InSource(Source{0, "", "", size_t{0}, {}}, names[i]).value_or(kUnspecified);
   }
-  return types;
+  return type == kUnknown ? uint32_t{kUnspecified} : type;
+}
+
+std::vector<std::string> StatementTypes::Tables() const {
+  std::vector<std::string> tables;
+  for (const Source& source : sources_) {
+    if (!source.of.has_value() && !source.table.empty()) tables.push_back(source.table);
+  }
+  return tables;
 }
 
 }  // namespace hexad::compute::sql

@@ -17,7 +17,6 @@ namespace hexad::compute::sql {
 namespace {
 
 constexpr int kDeepest = 100;
-constexpr size_t kMostTokens = 200'000;
 
 bool IsInteger(uint32_t type) { return type == kInt2 || type == kInt4 || type == kInt8; }
 bool IsTime(uint32_t type) { return type == kDate || type == kTimestamp || type == kTimestamptz; }
@@ -36,7 +35,7 @@ uint32_t OfWrittenCast(const std::string& type) {
 
 bool StatementTypes::IsTooMuch(size_t tokens) const {
   looked_at_ += tokens;
-  return depth_ > kDeepest || looked_at_ > kMostTokens;
+  return depth_ > kDeepest || Exhausted();
 }
 
 bool StatementTypes::IsOneOf(size_t i, std::initializer_list<std::string_view> words) const {
@@ -233,6 +232,19 @@ uint32_t StatementTypes::OfFirstArgument(size_t name) const {
                            : OfExpression(arguments[0].begin, arguments[0].end);
 }
 
+std::vector<TokenRange> StatementTypes::ArgumentsOf(size_t name) const {
+  std::vector<TokenRange> values;
+  for (const StatementItem& item : ItemsFrom(name + 2)) values.push_back({item.begin, item.end});
+  return values;
+}
+
+// Of the column `value` of unnest or generate_series. The dialect casts a series of times.
+uint32_t StatementTypes::OfSetFunction(size_t name) const {
+  if (Is(name, "UNNEST")) return ElementOf(OfFirstArgument(name));
+  const uint32_t type = OfAny(ArgumentsOf(name));
+  return IsNumber(type) ? type : uint32_t{kUnspecified};
+}
+
 uint32_t StatementTypes::OfCall(size_t name) const {
   const std::string_view called = statement_[name].text;
   const auto same = [called](std::string_view known) { return SameWord(known, called); };
@@ -266,13 +278,14 @@ uint32_t StatementTypes::OfCall(size_t name) const {
   }
   if (same("pg_json_get") || same("pg_json_get_deep")) return of(0) == kJsonb ? kJsonb : kJson;
   if (same("pg_element")) return ElementOf(of(0));
-  if (same("pg_array")) return ArrayOf(of(0));
+  if (same("pg_array")) {
+    const uint32_t first = of(0);
+    return ArrayOf(IsNumber(first) ? OfAny(ArgumentsOf(name)) : first);
+  }
   if (same("avg")) return of(0) == kFloat8 ? kFloat8 : kNumeric;
   if (known.gives == Gives::kFraction) return of(0) == kNumeric ? kNumeric : kFloat8;
   if (known.gives == Gives::kFirst) return of(0);
-  std::vector<TokenRange> values;
-  values.reserve(arguments.size());
-  for (const StatementItem& item : arguments) values.push_back({item.begin, item.end});
+  std::vector<TokenRange> values = ArgumentsOf(name);
   if (known.gives == Gives::kAnyOf) {
     const uint32_t type = OfAny(values);
     const bool mixes = same("ifnull") && std::ranges::any_of(values, [&](const TokenRange& value) {
@@ -316,11 +329,26 @@ std::vector<uint32_t> ResultTypesOf(SqlConnection& connection, std::string_view 
   for (int i = 0; i < columns && !computes; ++i) {
     computes = sqlite3_column_decltype(statement, i) == nullptr;
   }
-  if (!computes || sql.size() > kMostBytesRead) return {};
+  if (!computes) return {};
   const EditedStatement tokens(sql);
-  std::vector<uint32_t> types = StatementTypes(connection, tokens).OfResults();
-  if (types.size() != static_cast<size_t>(columns)) types.clear();
+  const StatementTypes inferred(connection, tokens);
+  const std::vector<std::string> names = ResultNamesOf(statement);
+  std::vector<uint32_t> types(names.size(), kUnspecified);
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (sqlite3_column_decltype(statement, static_cast<int>(i)) != nullptr) continue;
+    const uint32_t type = inferred.OfResult(names, i);
+    if (!IsArray(type)) types[i] = type;  // whose values are told as text
+  }
   return types;
+}
+
+std::vector<std::string> ResultNamesOf(sqlite3_stmt* statement) {
+  std::vector<std::string> names;
+  for (int i = 0; i < sqlite3_column_count(statement); ++i) {
+    const char* const name = sqlite3_column_name(statement, i);
+    names.emplace_back(name == nullptr ? "" : name);
+  }
+  return names;
 }
 
 }  // namespace hexad::compute::sql

@@ -19,8 +19,15 @@
 
 namespace hexad::compute::sql {
 
-// A longer statement is not looked through: that takes some times its size of memory.
-inline constexpr size_t kMostBytesRead = 16 << 20;
+// Columns that a CREATE TABLE or ADD COLUMN declares, which the schema does not have yet.
+struct NewColumns {
+  std::string table = {};
+  std::map<std::string, std::string> declared = {};  // types by column, whose name is in lower case
+
+  // As SqlConnection::DeclaredType, with these columns added.
+  std::optional<std::string> DeclaredType(SqlConnection& connection, const std::string& of,
+                                          const std::string& column) const;
+};
 
 // An expression in a list: tokens [begin, end), without its alias.
 struct StatementItem {
@@ -48,8 +55,9 @@ struct ColumnOrigin {
 
 class StatementTypes {
  public:
-  // Both outlive it; the statement's edits do not matter.
-  StatementTypes(SqlConnection& connection, const EditedStatement& statement);
+  // All outlive it; the statement's edits do not matter.
+  StatementTypes(SqlConnection& connection, const EditedStatement& statement,
+                 const NewColumns* new_columns = nullptr);
 
   uint32_t OfExpression(size_t begin, size_t end) const;
   // Of one side of an operator: a literal alone is of whatever type the other side wants.
@@ -69,8 +77,12 @@ class StatementTypes {
   // The columns of the table that token i names, perhaps as a literal. None: it names a column, or
   // they cannot be told.
   std::vector<NamedType> RowOf(size_t i) const;
-  // What the statement gives; nothing if "*" hides how many.
-  std::vector<uint32_t> OfResults() const;
+  // Of what the statement gives in column i. `names`: of all its results, as SQLite has them.
+  uint32_t OfResult(const std::vector<std::string>& names, size_t i) const;
+  // The tables and views that it names.
+  std::vector<std::string> Tables() const;
+  // Inference has used up its budget, so kUnspecified may have hidden a type.
+  bool Exhausted() const { return looked_at_ > budget_; }
 
   // The list that begins at token i.
   std::vector<StatementItem> ItemsFrom(size_t i) const;
@@ -96,6 +108,7 @@ class StatementTypes {
     std::optional<size_t> of;          // queries_: its rows
     std::vector<std::string> columns;  // what the alias calls them
     bool may_miss = false;             // of an outer join
+    size_t function = 0;               // the token of unnest or generate_series; 0: it is neither
   };
   struct Named {
     size_t query;
@@ -124,10 +137,15 @@ class StatementTypes {
   void FindQueries();
   void NameQuery(size_t open, size_t query);
   void AddSources(size_t at, size_t query);
+  size_t EndOfJoinCondition(size_t at) const;
   bool MayMiss(size_t join, size_t query);
   std::vector<std::string> NamesIn(size_t open) const;
   const std::vector<std::vector<StatementItem>>& SelectsOf(size_t query) const;
   std::optional<uint32_t> InTable(const std::string& table, const std::string& column) const;
+  std::optional<std::string> Declared(const std::string& table, const std::string& column) const;
+  uint32_t InView(const std::string& view, const std::string& column) const;
+  std::vector<NamedType> ColumnsOfView(const std::string& view) const;
+  uint32_t OfSetFunction(size_t name) const;
   std::optional<uint32_t> InSource(const Source& source, const std::string& column) const;
   std::optional<uint32_t> InQuery(size_t query, const std::string& column,
                                   const std::string& of) const;
@@ -142,12 +160,14 @@ class StatementTypes {
   uint32_t OfOperand(size_t begin, size_t end) const;
   uint32_t OfToken(size_t i) const;
   uint32_t OfAny(const std::vector<TokenRange>& values) const;
+  std::vector<TokenRange> ArgumentsOf(size_t name) const;
   uint32_t OfCase(size_t i, size_t end) const;
   uint32_t OfCall(size_t name) const;
   uint32_t OfFirstArgument(size_t name) const;
 
   SqlConnection& connection_;
   const EditedStatement& statement_;
+  const NewColumns* const new_columns_;
   std::vector<Query> queries_;
   std::vector<size_t> query_of_;        // each token
   std::map<std::string, Named> named_;  // by WITH, in small letters
@@ -156,17 +176,21 @@ class StatementTypes {
   mutable std::map<std::pair<size_t, size_t>, uint32_t> known_;
   mutable std::map<size_t, std::vector<std::vector<StatementItem>>> selects_;
   mutable std::map<std::pair<std::string, std::string>, std::optional<uint32_t>> declared_;
+  mutable std::map<std::string, std::vector<NamedType>> views_;
   // A client's statement may be made to be looked at for ever: then nothing more is told.
   bool IsTooMuch(size_t tokens) const;
   mutable int depth_ = 0;
   mutable size_t looked_at_ = 0;
+  size_t budget_;  // of looked_at_
 };
 
 // Of each result of what SQLite has made of `sql`; kUnspecified where only the value can tell.
 // Values are of these types, or null, as long as columns have values of their declared ones.
-// Nothing: it has no expressions, only columns, or cannot be told apart.
+// Nothing: it has no expressions, only columns.
 std::vector<uint32_t> ResultTypesOf(SqlConnection& connection, std::string_view sql,
                                     sqlite3_stmt* statement);
+
+std::vector<std::string> ResultNamesOf(sqlite3_stmt* statement);
 
 // A word, or a quoted name.
 inline bool IsAnyName(const Token& token) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/sql/catalogue/sequences.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/typing/session_zone.h"
 #include "compute/sql/values/binary_values.h"
 #include "compute/sql/values/pg_types.h"
 #include "compute/sql/values/sql_state.h"
@@ -86,6 +87,18 @@ bool IsSame(const std::string& literal, const SqlValue& kept) {
   double number = 0;
   return !literal.starts_with('\'') && absl::SimpleAtod(literal, &number) &&
          number == NumberIn(kept);
+}
+
+// Of a query's results, also behind a star. None: it cannot be prepared by itself.
+std::vector<uint32_t> TypesOfQuery(SqlConnection& connection, const std::string& query) {
+  const auto prepared = connection.Prepare(query, /*lasting=*/false);
+  if (prepared.statement == nullptr) return {};
+  const EditedStatement tokens(query);
+  const StatementTypes inferred(connection, tokens);
+  const std::vector<std::string> names = ResultNamesOf(prepared.statement.get());
+  std::vector<uint32_t> types(names.size());
+  for (size_t i = 0; i < names.size(); ++i) types[i] = inferred.OfResult(names, i);
+  return types;
 }
 
 }  // namespace
@@ -222,6 +235,11 @@ std::optional<Report> StoredValues::Query(size_t begin, size_t end) {
   const size_t first = begin + (Is(begin + 1, "DISTINCT") || Is(begin + 1, "ALL") ? 2 : 1);
   auto items = Is(begin, "SELECT") ? types_.ItemsFrom(first) : std::vector<StatementItem>();
   if (items.size() != targets_.size()) items.clear();  // a star hides some
+  std::vector<uint32_t> hidden;
+  if (items.empty() && connection_.facts().has_zone && Is(0, "INSERT")) {
+    hidden =
+        TypesOfQuery(connection_, {statement_[begin].text.data(), statement_[end].text.data()});
+  }
   std::string names;
   std::string values;
   for (size_t i = 0; i < targets_.size(); ++i) {
@@ -229,7 +247,8 @@ std::optional<Report> StoredValues::Query(size_t begin, size_t end) {
     const uint32_t type =
         i < items.size() ? types_.OfSide(items[i].begin, items[i].end) : uint32_t{kUnspecified};
     if (auto refusal = Mismatch(type, *targets_[i])) return refusal;
-    const Around calls = CallsFor(*targets_[i], type == kFloat8);
+    NoteZone(i < hidden.size() ? hidden[i] : type, *targets_[i]);
+    const CallsAround calls = CallsFor(*targets_[i], type == kFloat8);
     absl::StrAppend(&names, i == 0 ? "c" : ", c", i);
     absl::StrAppend(&values, i == 0 ? "" : ", ", calls.before, "c", i, calls.after);
   }
@@ -293,6 +312,9 @@ std::optional<Report> StoredValues::AssignRow(size_t open, size_t value) {
 void StoredValues::AddLeftOut() {
   for (const StoredColumn& column : columns_) {
     if (std::ranges::count(targets_, &column) > 0) continue;
+    if (connection_.facts().has_zone && column.otherwise.has_value()) {
+      needs_zone_ |= DefaultNeedsZone(connection_, *column.otherwise, column.kept.type);
+    }
     const auto value = OfLeftOut(column);
     if (!value.has_value()) continue;
     const char* const comma = added_names_.empty() ? "" : ", ";
@@ -309,7 +331,7 @@ std::optional<std::string> StoredValues::OfLeftOut(const StoredColumn& column) {
     }
     return absl::StrCat("pg_next_id(", QuotedText(table_), ")");
   }
-  const Around calls = CallsFor(column, /*halves_to_even=*/false);
+  const CallsAround calls = CallsFor(column, /*halves_to_even=*/false);
   if (!column.otherwise.has_value()) {
     if (!column.is_key) return std::nullopt;
     return absl::StrCat(calls.before, "NULL", calls.after);
@@ -354,8 +376,9 @@ std::optional<Report> StoredValues::Store(const TokenRange& value, const StoredC
   if (number || (alone && first.kind == TokenKind::kString)) return StoreLiteral(value, column);
   const uint32_t type = types_.OfSide(value.begin, value.end);
   if (auto refusal = Mismatch(type, column)) return refusal;
+  NoteZone(type, column);
   if (alone && (Is(value.begin, "TRUE") || Is(value.begin, "FALSE"))) return std::nullopt;
-  const Around calls = CallsFor(column, /*halves_to_even=*/type == kFloat8 || type == kFloat4);
+  const CallsAround calls = CallsFor(column, /*halves_to_even=*/type == kFloat8 || type == kFloat4);
   statement_.PutBefore(value.begin, calls.before);
   statement_.PutAfter(value.end - 1, calls.after);
   return std::nullopt;
@@ -386,9 +409,14 @@ std::optional<Report> StoredValues::StoreLiteral(const TokenRange& value,
   return std::nullopt;
 }
 
-StoredValues::Around StoredValues::CallsFor(const StoredColumn& column, bool halves_to_even) const {
-  Around calls;
-  const KeptType& type = column.kept;
+// A value of unknown type may be a local time.
+void StoredValues::NoteZone(uint32_t type, const StoredColumn& column) {
+  needs_zone_ |= CastNeedsZone(type, column.kept.type) ||
+                 (type == kUnspecified && column.kept.type == kTimestamptz);
+}
+
+CallsAround KeptCalls(const KeptType& type, bool halves_to_even) {
+  CallsAround calls;
   if (!ChangesNothing(type)) {
     const bool even =
         halves_to_even && (type.type == kInt2 || type.type == kInt4 || type.type == kInt8);
@@ -398,6 +426,11 @@ StoredValues::Around StoredValues::CallsFor(const StoredColumn& column, bool hal
                      type.first.has_value() ? absl::StrCat(*type.first) : std::string("NULL"), ", ",
                      type.second, ")");
   }
+  return calls;
+}
+
+CallsAround StoredValues::CallsFor(const StoredColumn& column, bool halves_to_even) const {
+  CallsAround calls = KeptCalls(column.kept, halves_to_even);
   if (column.is_key) {
     calls.before = absl::StrCat("pg_never_null(", calls.before);
     absl::StrAppend(&calls.after, ", ", QuotedText(column.name), ", ", QuotedText(table_), ")");

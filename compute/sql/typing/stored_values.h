@@ -16,6 +16,14 @@
 
 namespace hexad::compute::sql {
 
+// What stands around an expression.
+struct CallsAround {
+  std::string before;
+  std::string after;
+};
+// Converts a value for a column of that type. `halves_to_even`: it is a double.
+CallsAround KeptCalls(const KeptType& type, bool halves_to_even);
+
 class StoredValues {
  public:
   // All outlive it.
@@ -26,6 +34,8 @@ class StoredValues {
   std::optional<Report> Fit();
   // What has to run before the statement, in its transaction.
   const std::vector<std::string>& before() const { return before_; }
+  // A value or default depends on the session's time zone. Only complete if the session has one.
+  bool needs_zone() const { return needs_zone_; }
 
  private:
   bool Is(size_t i, std::string_view word) const { return statement_.IsWord(i, word); }
@@ -47,12 +57,8 @@ class StoredValues {
 
   std::optional<Report> Store(const TokenRange& value, const StoredColumn& column);
   std::optional<Report> StoreLiteral(const TokenRange& value, const StoredColumn& column);
-  // Around an expression.
-  struct Around {
-    std::string before;
-    std::string after;
-  };
-  Around CallsFor(const StoredColumn& column, bool halves_to_even) const;
+  void NoteZone(uint32_t type, const StoredColumn& column);
+  CallsAround CallsFor(const StoredColumn& column, bool halves_to_even) const;
   std::string NullError(const StoredColumn& column) const;
   // 42804: no cast leads from the one type to the other.
   static std::optional<Report> Mismatch(uint32_t type, const StoredColumn& column);
@@ -66,6 +72,7 @@ class StoredValues {
   std::string added_names_;
   std::string added_values_;
   std::vector<std::string> before_;
+  bool needs_zone_ = false;
 };
 
 }  // namespace hexad::compute::sql

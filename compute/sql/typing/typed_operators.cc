@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "compute/sql/functions/kept_values.h"
 #include "compute/sql/language/dialect_passes.h"
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/values/binary_values.h"
@@ -78,7 +79,10 @@ uint32_t TypedOperators::WantedBehind(size_t sign) const {
 
 std::optional<Report> TypedOperators::Translate(size_t i) {
   const Token& token = statement_[i];
-  if (token.kind == TokenKind::kWord && statement_[i + 1].Is("(")) Cast(i);
+  if (token.kind == TokenKind::kWord && statement_[i + 1].Is("(")) {
+    if (NestsArrays(i)) return NotSupported("an array of several dimensions", "use jsonb");
+    if (!statement_.IsWord(i - 1, "INTO")) Cast(i);  // a table may be called log
+  }
   const bool joins = token.Is("|") && statement_[i + 1].Is("|");
   const bool arrow = token.Is("-") && statement_[i + 1].Is(">");
   if ((!joins && !IsArithmetic(statement_, i)) || arrow) return std::nullopt;
@@ -97,6 +101,14 @@ std::optional<Report> TypedOperators::Translate(size_t i) {
   if (!is_text(left.type) && !is_text(right.type)) return NoOperator(left.type, "||", right.type);
   JoinTexts(left, right);
   return std::nullopt;
+}
+
+bool TypedOperators::NestsArrays(size_t name) const {
+  const auto is = [&](std::string_view word) { return statement_.IsWord(name, word); };
+  if (!is("pg_array") && !is("array_agg") && !is("pg_sorted_array")) return false;
+  const TokenRange first =
+      SumFrom(statement_, name + (statement_.IsWord(name + 2, "DISTINCT") ? 3 : 2));
+  return IsArray(types_.OfExpression(first.begin, first.end));
 }
 
 bool TypedOperators::IsJsonText(TokenRange side) const {
@@ -156,7 +168,7 @@ void TypedOperators::JoinTexts(const Side& left, const Side& right) {
     const std::string call = absl::StrCat(" ", TextFunction(side->type), "(");
     if (side == &left) statement_.PutBefore(side->range.begin, call);
     if (side == &right) statement_.PutAfter(side->range.begin - 1, call);
-    statement_.PutAfter(side->range.end - 1, ")");
+    statement_.PutAfter(side->range.end - 1, EndOfTextCall(side->range));
   }
   const auto either = [&](uint32_t type) { return left.type == type || right.type == type; };
   const bool told = either(kText) || !either(kUnspecified);
@@ -208,6 +220,16 @@ void TypedOperators::Call(std::string_view function, const Side& left, const Sid
   made_[right.range.end] = {{left.range.begin, right.range.end}, type};
 }
 
+// What closes a TextFunction's call. A column of numeric(10,2) passes its scale.
+std::string TypedOperators::EndOfTextCall(TokenRange value) const {
+  const size_t last = value.end - 1;
+  const bool column =
+      IsAnyName(statement_[last]) &&
+      (last == value.begin || (last == value.begin + 2 && statement_[last - 1].Is(".")));
+  const int scale = column ? KeptTypeOf(types_.DeclaredOf(last)).Scale() : 0;
+  return scale > 0 ? absl::StrCat(", ", scale, ")") : ")";
+}
+
 // concat(active, 'x') has a t where active || 'x' has true.
 void TypedOperators::Show(size_t name) {
   for (const StatementItem& item : types_.ItemsFrom(name + 2)) {
@@ -215,7 +237,7 @@ void TypedOperators::Show(size_t name) {
     if (!HasOwnText(type)) continue;
     const std::string function = type == kBool ? "pg_letter_of_bool" : TextFunction(type);
     statement_.PutAfter(item.begin - 1, absl::StrCat(function, "("));
-    statement_.PutAfter(item.end - 1, ")");
+    statement_.PutAfter(item.end - 1, EndOfTextCall({item.begin, item.end}));
   }
 }
 
@@ -248,7 +270,8 @@ void TypedOperators::Cast(size_t name) {
   if (text && HasOwnText(type)) function = TextFunction(type);
   if (!function.empty()) {
     statement_.Replace(open, absl::StrCat("(", function, "("));
-    statement_.Replace(end, absl::StrCat(")", std::string(statement_[end].text)));
+    statement_.Replace(
+        end, absl::StrCat(EndOfTextCall({open + 1, end}), std::string(statement_[end].text)));
   }
   // An element is a text in its array.
   const PgType* const kept = element ? FindPgType(ElementOf(type)) : nullptr;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "compute/sql/language/edited_statement.h"
@@ -44,8 +45,10 @@ class TypedOperators {
   std::optional<Report> Join(const Side& left, const Side& right, size_t sign);
   std::optional<Report> Compute(const Side& left, const Side& right, size_t sign);
   void Call(std::string_view function, const Side& left, const Side& right, size_t sign);
+  bool NestsArrays(size_t name) const;
   bool IsJsonText(TokenRange side) const;
   bool IsJsonb(const TokenRange& side) const;
+  std::string EndOfTextCall(TokenRange value) const;
   void Cast(size_t name);
   void Show(size_t name);
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/strings/str_format.h"
+#include "compute/sql/values/hints.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute::sql {
@@ -63,6 +64,15 @@ inline void GiveText(sqlite3_context* context, std::string_view text) {
 }
 inline void GiveError(sqlite3_context* context, const std::string& message) {
   sqlite3_result_error(context, message.data(), static_cast<int>(message.size()));
+}
+
+// SQLite would compute with the digits that a text begins with. True: the error is given.
+inline bool IsNoNumber(sqlite3_context* context, sqlite3_value* value) {
+  const int type = sqlite3_value_numeric_type(value);
+  if (type != SQLITE_TEXT && type != SQLITE_BLOB) return false;
+  GiveError(context, WithHint("this arithmetic on a value that is not a number is not supported",
+                              "cast its operands: a::date - b::date, n * took::interval"));
+  return true;
 }
 
 // A value that says of what type it is: SQLite's integers are also PostgreSQL's booleans and small

@@ -19,6 +19,8 @@ using Pair = std::pair<std::string_view, std::string_view>;
 constexpr std::array kOfText = {
     Pair{"cannot truncate a table referenced", "0A000"},
     Pair{"because other objects depend on it", "2BP01"},
+    Pair{"multiple primary keys", "42P16"},
+    Pair{"ON CONFLICT clause does not match", "42P10"},
     Pair{"cannot affect row a second time", "21000"},
     Pair{"value too long for type", "22001"},
     Pair{"numeric field overflow", "22003"},

@@ -60,6 +60,12 @@ std::optional<int64_t> ReadTimestamp(std::string_view text, bool zoned) {
   return std::nullopt;
 }
 
+bool LacksZone(std::string_view text) {
+  const std::string when(absl::StripAsciiWhitespace(std::string(text)));
+  return when.find_first_of("+-Zz", kDateBytes) == std::string::npos && !when.ends_with(" UTC") &&
+         !when.ends_with(" GMT") && ReadTimestamp(when, /*zoned=*/true).has_value();
+}
+
 std::optional<int64_t> ReadTimeOfDay(std::string_view text) {
   const std::string time(absl::StripAsciiWhitespace(std::string(text)));
   if (time == "24:00:00" || time == "24:00") return kMicrosOfDay;

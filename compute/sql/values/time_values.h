@@ -14,6 +14,8 @@ namespace hexad::compute::sql {
 // a blank or a T, with or without seconds, a time or a zone; nullopt: it is nothing like it.
 // `zoned`: a zone counts (timestamptz); else what the clock shows does (timestamp).
 std::optional<int64_t> ReadTimestamp(std::string_view text, bool zoned);
+// It is a timestamp that names no zone or offset.
+bool LacksZone(std::string_view text);
 // Of the same day; 24:00:00 is one.
 std::optional<int64_t> ReadTimeOfDay(std::string_view text);
 

@@ -69,27 +69,14 @@ absl::Status AppendInteger(sqlite3_value* value, const Column& column, Answers& 
   return absl::OkStatus();
 }
 
-// What a double holds of a decimal number are 15 digits; the others come from adding them up.
-std::string DecimalOfDouble(double number) {
-  char text[400];  // the smallest has 324 zeros before its digits
-  char* end = std::to_chars(text, text + sizeof text, number, std::chars_format::scientific,
-                            std::numeric_limits<double>::digits10 - 1)
-                  .ptr;
-  std::from_chars(text, end, number);
-  end = std::to_chars(text, text + sizeof text, number, std::chars_format::fixed).ptr;
-  return std::string(text, end);
-}
-
 absl::Status AppendNumeric(sqlite3_value* value, const Column& column, Answers& answers) {
   const int type = sqlite3_value_type(value);
   const double number = sqlite3_value_double(value);
-  if (type == SQLITE_INTEGER) {
-    answers.Value(BinaryNumeric(TextOfValue(value)));
-  } else if (type == SQLITE_FLOAT && std::isfinite(number)) {
-    answers.Value(BinaryNumeric(DecimalOfDouble(number)));
-  } else {
+  if (type != SQLITE_INTEGER && (type != SQLITE_FLOAT || !std::isfinite(number))) {
     return NoBinary(column);
   }
+  std::string scratch;
+  answers.Value(BinaryNumeric(TextForm(value, kNumeric, scratch, column.scale)));
   return absl::OkStatus();
 }
 
@@ -210,6 +197,26 @@ std::string TextOfDouble(double number) {
   return std::string(text, end.ptr);
 }
 
+// What a double holds of a decimal number are 15 digits; the others come from adding them up.
+std::string DecimalOfDouble(double number) {
+  char text[400];  // the smallest has 324 zeros before its digits
+  char* end = std::to_chars(text, text + sizeof text, number, std::chars_format::scientific,
+                            std::numeric_limits<double>::digits10 - 1)
+                  .ptr;
+  std::from_chars(text, end, number);
+  end = std::to_chars(text, text + sizeof text, number, std::chars_format::fixed).ptr;
+  return std::string(text, end);
+}
+
+std::string WithScale(std::string decimal, int scale) {
+  constexpr int kMaxScale = 1000;  // as in PostgreSQL
+  if (scale <= 0 || scale > kMaxScale) return decimal;
+  if (decimal.find('.') == std::string::npos) decimal += '.';
+  const size_t length = decimal.find('.') + 1 + static_cast<size_t>(scale);
+  if (decimal.size() < length) decimal.resize(length, '0');
+  return decimal;
+}
+
 double ShownAsReal(double number) {
   const auto narrow = static_cast<float>(number);
   if (!std::isfinite(narrow)) return narrow;
@@ -220,15 +227,18 @@ double ShownAsReal(double number) {
   return shown;
 }
 
-std::string_view TextForm(sqlite3_value* value, uint32_t type, std::string& scratch) {
+std::string_view TextForm(sqlite3_value* value, uint32_t type, std::string& scratch, int scale) {
   const int held = sqlite3_value_type(value);
+  if (scale > 0 && held == SQLITE_INTEGER) {
+    return scratch = WithScale(absl::StrCat(sqlite3_value_int64(value)), scale);
+  }
   if (type == kBool && held == SQLITE_INTEGER) {
     return sqlite3_value_int64(value) != 0 ? "t" : "f";
   }
   if (held == SQLITE_FLOAT) {
     const double number = sqlite3_value_double(value);
     const bool decimal = type == kNumeric && std::isfinite(number);
-    return scratch = decimal ? DecimalOfDouble(number) : TextOfDouble(number);
+    return scratch = decimal ? WithScale(DecimalOfDouble(number), scale) : TextOfDouble(number);
   }
   if (held == SQLITE_TEXT && type == kTimestamptz) return scratch = WithZone(TextOfValue(value));
   if (held == SQLITE_TEXT &&
@@ -247,7 +257,7 @@ absl::Status AppendValue(sqlite3_value* value, const Column& column, Answers& an
   }
   if (column.format == Format::kBinary) return AppendBinary(value, column, answers);
   std::string scratch;
-  answers.Value(TextForm(value, column.type, scratch));
+  answers.Value(TextForm(value, column.type, scratch, column.scale));
   return absl::OkStatus();
 }
 

@@ -54,13 +54,18 @@ absl::Status AppendValue(sqlite3_value* value, const Column& column, Answers& an
 
 // The shortest text that reads back as the same number.
 std::string TextOfDouble(double number);
+// A finite number's first 15 digits, without an exponent.
+std::string DecimalOfDouble(double number);
+// Pads a decimal with zeros: 10.5 with a scale of 2 is 10.50.
+std::string WithScale(std::string decimal, int scale);
 // A number as a real shows it: the shortest one that is the same in four bytes. Infinity: it is too
 // large for one.
 double ShownAsReal(double number);
 // Of "t", "yes", "off" ...; nullopt: of nothing like it.
 std::optional<bool> ReadBool(std::string_view text);
 // What is not null, as the text format has it. The view is `value`'s, or of `scratch`.
-std::string_view TextForm(sqlite3_value* value, uint32_t type, std::string& scratch);
+// `scale`: as Column's.
+std::string_view TextForm(sqlite3_value* value, uint32_t type, std::string& scratch, int scale = 0);
 
 // Binds parameter `index` (from 1). `column`: the type of the column that it is for, if that is
 // known: a date that is put among timestamps is kept as one. INVALID_ARGUMENT: bytes that are no

@@ -112,6 +112,7 @@ struct Column {
   uint32_t type = 0;  // an OID
   int16_t type_bytes = -1;
   Format format = Format::kText;
+  int scale = 0;  // of a numeric(10,2): 2
 };
 
 // What an ErrorResponse or a NoticeResponse says.

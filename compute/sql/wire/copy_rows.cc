@@ -266,7 +266,7 @@ void AppendCopyRow(const CopyFormat& format, sqlite3_stmt* statement,
     if (sqlite3_value_type(value) == SQLITE_NULL) {
       out.append(format.null);
     } else {
-      AppendField(format, TextForm(value, columns[i].type, scratch), out);
+      AppendField(format, TextForm(value, columns[i].type, scratch, columns[i].scale), out);
     }
   }
   out.push_back('\n');

@@ -25,7 +25,7 @@ import verdicts
 
 FOLDER = pathlib.Path(__file__).parent
 FEWEST_RIGHT = 500
-STRICT_AREAS = ("literals",)  # here a refusal or a different SQLSTATE is also a failure
+STRICT_AREAS = ("definitions", "literals", "sources")  # here a refusal or a different SQLSTATE is also a failure
 HARMLESS, UNCORRECTED = FOLDER / "harmless.tsv", FOLDER / "uncorrected.tsv"
 
 

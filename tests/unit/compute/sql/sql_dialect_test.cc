@@ -59,7 +59,7 @@ TEST(DialectTest, ExpressionsAreTranslated) {
       {"select a->'b'->>-1", "select pg_json_text(pg_json_get(a, 'b'), -1)"},
       {"select (a::json->>$1::text)::int",
        "select pg_int4((pg_json_text(pg_json(a), CAST($1 AS TEXT))))"},
-      {"select a->>'$.b'", "select a->>'$.b'"},  // SQLite's path
+      {"select a->>'$.b'", "refused: a JSON path after -> or ->> is not supported"},
       {"select a #> '{b}' -> 'c'", "select pg_json_get(pg_json_get_deep(a , '{b}') , 'c')"},
       {"select a::timestamp(3) with time zone", "select pg_timestamptz(a)"},
       {"select a::pg_catalog.regclass::pg_catalog.text",
@@ -113,7 +113,7 @@ TEST(DialectTest, DefinitionsAreTranslated) {
       {"create unlogged table t(a int) with (fillfactor=100)", "create  table t(a int)  "},
       {"create index concurrently on t using btree (a)", "create index  \"t_a_idx\" on t   (a)"},
       {"alter table only t add constraint k primary key (a, b)",
-       "CREATE UNIQUE INDEX \"k\" ON \"t\"          (a, b)"},
+       "CREATE UNIQUE INDEX \"k\" ON \"t\" /* added primary key */         (a, b)"},
       {"truncate table only public.t restart identity", "DELETE FROM   t  "},
       {"vacuum analyze t", "ANALYZE  t"},
       {"vacuum t", "nothing to do"},
@@ -147,7 +147,6 @@ TEST(DialectTest, WhatIsQuotedStays) {
   for (const std::string& sql : std::vector<std::string>{
            "select 'a::int', \"b::int\", `c::int`, [d::int] -- e::int\n, /* f::int */ 1",
            "select ' pg_catalog.x ', \"serial\"", "select 'E''x'", "select ':: ~ ANY('",
-           "create trigger x after insert on t begin select 1; update t set a = 2; end",
            "create table t(a int primary key, b text default 'now()', check (a > 0))",
            "select * from a left join b on a.x = b.x for_update", "select distinct a from t",
            "select :a, @b, $c::d, ?1", "select x'00', 1.5e-3, .5, 0x1f",

@@ -151,7 +151,7 @@ TEST_F(SqlSchemaTest, AColumnWithACastDefaultIsAddedToRows) {
            {"g varchar(9) default 'x'::character varying", "x"},
            {"h text[] default '{}'::text[]", "{}"},
            {"i interval default '1 day'::interval", "1 day"},
-           {"j numeric(5, 2) default '-0.5'::numeric", "-0.5"},
+           {"j numeric(5, 2) default '-0.5'::numeric", "-0.50"},
            {"l numeric default 0::numeric", "0"},
            {"k bytea default '\\x00ff'::bytea", "\\x00ff"}}) {
     const auto added = client->Ask("alter table t add column " + column + " not null");

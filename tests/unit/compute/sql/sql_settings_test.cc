@@ -191,16 +191,16 @@ TEST_F(SqlSettingsTest, ThereIsOneTimeZone) {
 }
 
 // JDBC's driver says its machine's, whoever asks for it.
-TEST_F(SqlSettingsTest, ADriversTimeZoneIsNotItsUsers) {
+TEST_F(SqlSettingsTest, ADriversTimeZoneIsAccepted) {
   setenv("PGTZ", "Europe/Berlin", /*replace=*/1);
   const auto client = Client();
   unsetenv("PGTZ");
-  EXPECT_STREQ(PQparameterStatus(client->raw(), "TimeZone"), "UTC");
-  EXPECT_EQ(client->Ask("show timezone").Text(), "UTC");
+  EXPECT_STREQ(PQparameterStatus(client->raw(), "TimeZone"), "Europe/Berlin");
+  EXPECT_EQ(client->Ask("show timezone").Text(), "Europe/Berlin");
 }
 
 TEST_F(SqlSettingsTest, ForeignKeysAreLookedAtWhenAsked) {
-  Ask("create table child(parent integer references t)");
+  Ask("create table child(parent integer references t deferrable)");
   EXPECT_EQ(Ask("insert into child values (7)").sqlstate, "23503");
   EXPECT_EQ(Ask("begin; set constraints all deferred").tag, "SET CONSTRAINTS");
   EXPECT_EQ(Ask("insert into child values (7); insert into t values (7)").tag, "INSERT 0 1");
