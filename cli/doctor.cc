@@ -20,6 +20,7 @@
 #include "launcher/machine/failed_mounts.h"
 #include "launcher/machine/ports.h"
 #include "launcher/targets.h"
+#include "launcher/users/allowed_users.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/base/log_codes.h"
 
@@ -285,6 +286,14 @@ void CheckPorts(const launcher::Launcher& launcher, Findings& findings) {
   }
 }
 
+// Only notes, or any user could make doctor fail.
+void CheckRefusedUsers(const launcher::Launcher& launcher, Findings& findings) {
+  for (const launcher::RefusedUser& refused : launcher::RefusedUsers(launcher.dir().folder())) {
+    findings.push_back(
+        {Severity::kNote, refused.story.what, refused.story.why, refused.story.next});
+  }
+}
+
 // What brings a write quorum back. To start what runs already would change nothing.
 std::string WayToAQuorum(const control::VolumeSlack& slack,
                          const control::ClusterPicture& cluster) {
@@ -404,6 +413,7 @@ Findings Examine(launcher::Launcher& launcher) {
   CheckFaults(launcher, cluster, findings);
   CheckStrays(launcher, findings);
   CheckPorts(launcher, findings);
+  CheckRefusedUsers(launcher, findings);
   CheckStorage(cluster, findings);
   return findings;
 }

@@ -428,6 +428,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
   PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);
   for (const std::string& timed : how.timed_faults) out << "Timer:     " << timed << "\n";
+  for (const std::string& line : how.users) out << "Users:     " << line << "\n";
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
   if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << "\n";
   screen << BreakBetweenFields(out.str(), kColumns) << std::flush;

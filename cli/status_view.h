@@ -22,6 +22,7 @@ struct StatusText {
   bool colour = false;
   bool suggestions = true;  // the last line: commands to paste
   std::vector<std::string> timed_faults = {};
+  std::vector<std::string> users = {};  // of UsersText
 };
 void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out);
 

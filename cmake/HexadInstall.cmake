@@ -9,7 +9,7 @@
 #
 # All of it is made by the target `programs`, and by `all`.
 set(called hexad hexad-storage-node hexad-compute hexad-mount hexad-sim)
-install(TARGETS ${called} hexad-bench-floor hexad-relay hexad_faults_preload hexad_sqlite
+install(TARGETS ${called} hexad-bench-floor hexad-relay hexad_faults_preload hexad_sqlite hexad_user_filter
         RUNTIME DESTINATION lib/hexad LIBRARY DESTINATION lib/hexad)
 
 set(made ${PROJECT_BINARY_DIR}/installed)

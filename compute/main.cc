@@ -37,6 +37,7 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "process/users/own_filter.h"
 #include "proto/caller.h"
 #include "proto/channel.h"
 #include "proto/version_text.h"
@@ -266,6 +267,8 @@ int RunReplica(const Flags& flags, const sigset_t& signals, const topology::Topo
 
 int Run(const Flags& flags, const sigset_t& signals) {
   proto::AnnounceCaller({.kind = flags.replica ? "replica" : "compute", .name = flags.id});
+  const absl::Status filters = process::StartUserFilterFromEnvironment();
+  if (!filters.ok()) return Fail(filters);
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
   auto topology = topology::LoadTopology(flags.topology);

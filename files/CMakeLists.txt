@@ -2,7 +2,7 @@
 hexad_library(hexad_files_core DIRECTORIES core overlay/core LINK hexad_compute_core)
 
 # What a mount does with its volume: hexad-mount has it behind FUSE, and the simulator behind its clients.
-file(GLOB mounted_files CONFIGURE_DEPENDS mount/mounted_files*.cc)
+file(GLOB mounted_files CONFIGURE_DEPENDS mount/mounted_files*.cc mount/lineage.cc)
 hexad_library(hexad_files DIRECTORIES overlay overlay/control SOURCES ${mounted_files}
               LINK hexad_files_core hexad_compute_engine spdlog::spdlog)
 
@@ -11,4 +11,4 @@ hexad_library(hexad_files_mount DIRECTORIES mount mount/lease mount/service over
               APART mount/placeholder.cc) # includes the kernel's FUSE header instead of libfuse's
 
 add_executable(hexad-mount mount/main.cc)
-target_link_libraries(hexad-mount PRIVATE hexad_files_mount CLI11::CLI11)
+target_link_libraries(hexad-mount PRIVATE hexad_files_mount hexad_storage_accept CLI11::CLI11)

@@ -11,6 +11,7 @@
 #include "launcher/serving.h"
 #include "launcher/starter.h"
 #include "launcher/taken_ports.h"
+#include "launcher/users/allowed_users.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
@@ -70,6 +71,17 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   }
   if (EncodeRecord(record) == EncodeRecord(before)) return absl::OkStatus();
   return launcher.dir().Save(record);
+}
+
+absl::Status KeepAllowedUsers(const Launcher& launcher, const AllowedUsers& allowed) {
+  RETURN_IF_ERROR(allowed.Save(launcher.dir().folder()));
+  const std::string names = allowed.Describe();
+  launcher.options().say(absl::StrCat(
+      names.empty()
+          ? "the databases admit only the cluster's owner"
+          : "the databases also admit " + names + ", as their superuser unless that has a password",
+      "; open connections stay"));
+  return absl::OkStatus();
 }
 
 ProcessNames NodesIn(const Launcher& launcher, ProcessState state) {
@@ -239,11 +251,16 @@ absl::Status StartWhatIsDown(Launcher& launcher) {
 
 absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest& request,
                                  const LauncherOptions& options) {
+  ASSIGN_OR_RETURN(const AllowedUsers allowed, request.allow_users
+                                                   ? AllowedUsers::Parse(*request.allow_users)
+                                                   : AllowedUsers::Load(folder));
+  RETURN_IF_ERROR(CheckUsersCanBeFiltered(allowed));
   auto dir = OpenOrCreate(folder, request, options);
   if (!dir.ok()) return dir.status();
   Launcher launcher(*std::move(dir), options);
   auto lock = launcher.Lock();
   if (!lock.ok()) return lock.status();
+  if (request.allow_users) RETURN_IF_ERROR(KeepAllowedUsers(launcher, allowed));
   if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
   if (absl::Status agrees = launcher.dir().CheckTopologyFile(); !agrees.ok()) return agrees;
   if (absl::Status kept = KeepSettings(launcher, request); !kept.ok()) return kept;

@@ -360,7 +360,7 @@ absl::Status ClusterDir::Wipe() {
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
   for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
                            "faults.jsonl", "recovery", "secrets", "servers", "jobs", "port-blocks",
-                           "topology.toml", "lock", "cluster.json"}) {
+                           "users", "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return control::Failed(

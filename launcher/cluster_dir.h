@@ -16,6 +16,7 @@
 //   temporary/NAME/  what a database server needs while it runs, and its volume does not
 //   servers/NAME/    the settings and state of a database server (server_files.h)
 //   secrets/NAME/    those options of a database server that may contain a password
+//   users/           who may connect besides the owner (process/users/user_filter.h)
 //   floor/           the bare floor's databases, while a bench measures it
 //   lock             held by the command that changes processes
 //

@@ -13,6 +13,7 @@
 #include "control/base/wait.h"
 #include "launcher/machine/process.h"
 #include "launcher/server_files.h"
+#include "launcher/users/allowed_users.h"
 #include "process/log_rotation.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
@@ -226,8 +227,11 @@ absl::Status RenewLinks(LocalCluster& launcher) {
 std::vector<std::string> EnvironmentOf(const LocalCluster& launcher, const std::string& name) {
   const std::string log =
       absl::StrCat(process::kLogFileVariable, "=", launcher.dir().log_file(name));
-  if (!launcher.record().faults || name == kRelay) return {log};
-  return {log, absl::StrCat("LD_PRELOAD=", launcher.options().bin_dir, "/hexad-faults-preload.so"),
+  const std::string users = UsersDirSetting(launcher.dir().folder());
+  if (launcher.record().on_hosts()) return {log};
+  if (!launcher.record().faults || name == kRelay) return {log, users};
+  return {log, users,
+          absl::StrCat("LD_PRELOAD=", launcher.options().bin_dir, "/hexad-faults-preload.so"),
           absl::StrCat(faults::kProcessFaultsVariable, "=", BlockFile(launcher.dir(), name))};
 }
 

@@ -27,6 +27,7 @@ struct ClusterRequest {
   process::CacheSettings cache = {};            // changes the saved ones
   std::optional<int> standbys = {};             // default: as it is, at first none
   std::optional<int> replicas = {};             // likewise
+  std::optional<std::string> allow_users = {};  // likewise; see AllowedUsers::Parse
 };
 
 // `count` standbys for this cluster, each in an AZ of its own; those that it has stay as they are.

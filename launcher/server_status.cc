@@ -101,6 +101,8 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
   status.endpoint->metrics = report->metrics;
   const auto& [what, why, next] = report->problem;
   if (!what.empty()) status.problems.push_back({what, why, next});
+  if (const auto& awake = report->objection; !awake.what.empty())
+    status.notes.push_back({awake.what, awake.why, awake.next});
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "launcher/taken_ports.h"
 
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +14,9 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
+#include "process/read_file.h"
+#include "process/status_macros.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -77,6 +81,26 @@ std::optional<int> ChosenPort(const std::string& address, int block) {
 }
 
 std::string AtPort(int port) { return absl::StrCat("127.0.0.1:", port); }
+
+// Claims are lost with /tmp, so the directory also stores the path for which it made them.
+std::string PortOwnerFile(const ClusterDir& dir) { return dir.folder() + "/pids/port-owner"; }
+
+// Otherwise a copy that starts first would get the original's ports, and with them its clients.
+void ClaimPortsForOriginal(const ClusterDir& dir) {
+  const std::string original = process::ReadFile(PortOwnerFile(dir)).value_or("");
+  std::error_code error;
+  if (original.empty() || !std::filesystem::exists(original + "/cluster.json", error) ||
+      std::filesystem::equivalent(original, dir.folder(), error)) {
+    return;
+  }
+  KeepPortBlock(dir.record().port_block, original);
+  for (const int block : ExtraPortBlocks(dir.folder())) KeepPortBlock(block, original);
+}
+
+absl::Status RecordPortOwner(const ClusterDir& dir) {
+  if (process::ReadFile(PortOwnerFile(dir)).value_or("") == dir.folder()) return absl::OkStatus();
+  return process::WriteFileAtomically(PortOwnerFile(dir), dir.folder());
+}
 
 absl::Status MoveToAnotherBlock(Launcher& launcher, PortOwners& record) {
   const auto block = ClaimPortBlock(launcher.dir().folder());
@@ -159,15 +183,18 @@ absl::Status LeaveTakenPorts(Launcher& launcher) {
   const bool all_down = launcher.InState(ProcessState::kUp).empty() &&
                         launcher.InState(ProcessState::kPaused).empty() &&
                         launcher.StateOf(kRelay) == ProcessState::kDown;
+  ClaimPortsForOriginal(launcher.dir());
   const bool kept = KeepPortBlock(record.port_block, launcher.dir().folder());
   if (!kept && all_down) {
     if (absl::Status moved = MoveToAnotherBlock(launcher, record); !moved.ok()) return moved;
   }
   MoveSinglePorts(launcher, all_down, record);
   if (absl::Status saved = SaveServerPorts(launcher.dir(), record); !saved.ok()) return saved;
-  if (EncodeRecord(record) == EncodeRecord(launcher.record())) return absl::OkStatus();
-  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
-  return launcher.StateOf(kRelay) == ProcessState::kUp ? RenewLinks(launcher) : absl::OkStatus();
+  if (EncodeRecord(record) != EncodeRecord(launcher.record())) {
+    RETURN_IF_ERROR(launcher.Save(record));
+    if (launcher.StateOf(kRelay) == ProcessState::kUp) RETURN_IF_ERROR(RenewLinks(launcher));
+  }
+  return kept || all_down ? RecordPortOwner(launcher.dir()) : absl::OkStatus();
 }
 
 }  // namespace hexad::launcher

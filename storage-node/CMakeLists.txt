@@ -36,4 +36,4 @@ hexad_library(hexad_storage_node_host DIRECTORIES io host
               OWN_NAMES Stopping)
 
 add_executable(hexad-storage-node main.cc)
-target_link_libraries(hexad-storage-node PRIVATE hexad_storage_node_host hexad_process CLI11::CLI11)
+target_link_libraries(hexad-storage-node PRIVATE hexad_storage_node_host hexad_storage_accept CLI11::CLI11)

@@ -15,6 +15,7 @@
 #include "process/memory_limit.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "process/users/own_filter.h"
 #include "process/value_syntax.h"
 #include "proto/version_text.h"
 #include "quorum/messages.h"
@@ -240,6 +241,8 @@ int main(int argc, char** argv) {
   const sigset_t signals = hexad::process::BlockStopSignals();
   auto options = OptionsFrom(flags);
   if (!options.ok()) return Fail(kExitUsage, options.status());
+  const absl::Status filters = hexad::process::StartUserFilterFromEnvironment();
+  if (!filters.ok()) return Fail(kExitFailed, filters);
   // Not a usage error, after which systemd gives up: a renewal or a corrected clock fixes it.
   const auto tls =
       hexad::process::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options->listen);

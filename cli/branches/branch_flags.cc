@@ -41,8 +41,9 @@ void AddBranchFlags(CLI::App& clone, BranchFlags& flags) {
       ->type_name("GITNAME")
       ->excludes("NEW");
   clone.add_flag("--if-missing", flags.if_missing, "Keep the clone if it exists");
-  clone.add_flag("--reset", flags.reset,
-                 "Discard the clone's data and clone again; its address stays");
+  clone.add_flag(
+      "--reset", flags.reset,
+      "Discard the clone's data and clone again; its address, options and passwords stay");
   clone
       .add_option("--expire", flags.expire,
                   "Drop the clone after this long without a client, such as 3d")

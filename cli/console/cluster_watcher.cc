@@ -15,6 +15,7 @@
 #include "launcher/server_files.h"
 #include "process/read_file.h"
 #include "proto/release.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::console {
 namespace {
@@ -94,8 +95,10 @@ void ClusterWatcher::FollowVolume() {
   const bool can_log_in = mounted && volume->server == "postgres" && !launcher_.record().on_hosts();
   // Past the endpoint, so that the console neither wakes the server nor keeps it awake.
   const auto server = launcher::LoadServer(launcher_.dir(), volume->name);
+  if (!can_log_in || !server.ok()) return sessions_.SetServer({});
   sessions_.SetServer(
-      can_log_in && server.ok() ? "127.0.0.1:" + std::to_string(server->spec.server_port()) : "");
+      {"127.0.0.1:" + std::to_string(server->spec.server_port()),
+       launcher::ReadSuperuser(launcher_.dir().server_folder(volume->name) + "/recipe")});
 }
 
 void ClusterWatcher::TellVolumes(int64_t now) {

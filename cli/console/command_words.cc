@@ -32,10 +32,13 @@ std::string CloneSays(const std::vector<std::string>& words, const Json& made) {
 
 std::string BacktrackSays(const std::vector<std::string>& words, const Json& done) {
   const auto forked_at = done.find("forked_at");
-  return absl::StrCat(words[1], " backtracked to LSN ",
-                      cli::Thousands(forked_at == done.end() ? 0 : NumberIn(*forked_at, "lsn")),
-                      " in ", cli::Micros(NumberIn(done, "backtrack_us")),
-                      "; what was visible is kept as a branch");
+  std::string says = absl::StrCat(
+      words[1], " backtracked to LSN ",
+      cli::Thousands(forked_at == done.end() ? 0 : NumberIn(*forked_at, "lsn")), " in ",
+      cli::Micros(NumberIn(done, "backtrack_us")), "; what was visible is kept as a branch");
+  for (const Json& warning : done.value("warnings", Json::array()))
+    absl::StrAppend(&says, "; ", warning.get<std::string>());
+  return says;
 }
 
 }  // namespace

@@ -176,6 +176,7 @@ Findings ExamineHosts(launcher::Launcher& launcher) {
   CheckCertificates(launcher.record(), probes, own == nullptr ? 0 : own->identity().expires_s,
                     findings);
   CheckServerPorts(cluster, findings);
+  AddServerFindings(cluster, findings);
   CheckRunnersHaveFiles(cluster, findings);
   CheckStrays(launcher, findings);
   CheckStorage(cluster, findings);

@@ -68,6 +68,18 @@ void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings
   }
 }
 
+void AddServerFindings(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    const auto candidates = control::CandidatesOf(cluster.callers, volume.name);
+    const control::Candidate* active = control::ActiveCandidateOf(candidates, volume.epoch);
+    if (active == nullptr) continue;
+    for (const auto& [what, why, next] : active->findings.problems)
+      findings.push_back({Severity::kProblem, what, why, next});
+    for (const auto& [what, why, next] : active->findings.notes)
+      findings.push_back({Severity::kNote, what, why, next});
+  }
+}
+
 void CheckRunnersHaveFiles(const control::ClusterPicture& cluster, Findings& findings) {
   for (const control::JobStatus& job : cluster.jobs.all) {
     if (!job.spec.ok()) continue;

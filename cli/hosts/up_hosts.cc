@@ -30,7 +30,7 @@ absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   }
   if (!request.nodes && !request.azs && !request.topology_file && !request.volume &&
       !request.faults && !request.direct_log && !request.repair_after_ms && !request.fill_rate &&
-      !request.standbys && request.cache == process::CacheSettings()) {
+      !request.standbys && !request.allow_users && request.cache == process::CacheSettings()) {
     return absl::OkStatus();
   }
   return control::Refused({"these options do not apply to a cluster on hosts",

@@ -10,6 +10,7 @@
 #include "cli/mirror/commands.h"
 #include "cli/mirror/mirror_server.h"
 #include "cli/mirror/region.h"
+#include "cli/mirror/unseen_backtrack.h"
 #include "cli/report.h"
 #include "cli/target.h"
 #include "control/base/micros_since.h"
@@ -36,7 +37,8 @@ class SwitchRun {
     absl::Status status = Prepare(launcher, ours);
     if (!status.ok()) return status;
     const BeforeForcedEnd clean_up([this] { ResumeServer(); });
-    const mirror::SwitchOptions options{timeout_, [this] { return BeforeDemotion(); }};
+    const mirror::SwitchOptions options{timeout_, [this] { return BeforeDemotion(); },
+                                        HasUnseenBacktrack};
     status =
         RetryIfRaced([&] { return mirror::Switch(*local_.site, *old_.site, volume_, options); });
     return status.ok() ? status : Explain(status);

@@ -7,6 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/past.h"
+#include "cli/servers/access_watch.h"
+#include "cli/servers/server_effects.h"
 #include "cli/servers/server_output.h"
 #include "cli/target.h"
 #include "control/volume_policy.h"
@@ -163,8 +165,11 @@ absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launc
   if (target.dry_run) {
     session.Say(
         absl::StrCat("would backtrack ", group.group, " to the LSNs ", absl::StrJoin(lsns, "/")));
+    ASSIGN_OR_RETURN(const auto first, ServerOrNone(launcher, group.VolumeOf(1)));
+    PrintEffects(session, EffectsOfBacktrack(first));
     return absl::OkStatus();
   }
+  const AccessWatch watch(launcher, group.VolumeOf(1));
   const bool restarts = resumes || !IsGroupStopped(launcher, group);
   ASSIGN_OR_RETURN(const launcher::Lsns undo, launcher::BacktrackGroup(launcher, group, lsns));
   if (!resumes) {  // otherwise some are those of the first attempt's result
@@ -172,8 +177,9 @@ absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launc
                 control::Command({"backtrack", group.group, "--to", absl::StrJoin(undo, "/")}));
     if (session.json) session.Add("undo", absl::StrJoin(undo, "/"));
   }
-  if (restarts) return StartGroup(session, launcher, group.group);
-  session.Say("Next:  " + control::Command({"redis", group.group}));
+  if (restarts) RETURN_IF_ERROR(StartGroup(session, launcher, group.group));
+  watch.ReportBacktrack(session);
+  if (!restarts) session.Say("Next:  " + control::Command({"redis", group.group}));
   return absl::OkStatus();
 }
 
@@ -194,6 +200,8 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
       existing ? *existing : launcher::PlanGroup(launcher, names.name(), parent->count));
   if (!existing) RETURN_IF_ERROR(launcher::CheckShardNamesFree(launcher, clone));
   const bool serves = flags.serve || (flags.reset && !IsGroupStopped(launcher, clone));
+  ASSIGN_OR_RETURN(const auto first, ServerOrNone(launcher, clone.VolumeOf(1)));
+  const AccessWatch watch(launcher, clone.VolumeOf(1));
   if (!existing || flags.reset) {
     ASSIGN_OR_RETURN(clone.clone_at, LocateInGroup(launcher, *parent, target));
   }
@@ -211,9 +219,19 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
                    {"created", !existing},
                    {"reset", existing && flags.reset},
                    {"dry_run", target.dry_run}});
-  if (target.dry_run) return absl::OkStatus();
-  if (serves) return StartGroup(session, launcher, clone.group);
-  session.Say("Next:  " + control::Command({"redis", clone.group}));
+  if (target.dry_run) {
+    Effects effects;
+    if (existing && flags.reset) {
+      effects = EffectsOfReset(first, launcher.record().on_hosts());
+      effects.insert(effects.begin(), "discard the data and history of " + clone.group);
+    }
+    if (serves) effects.emplace_back("start its shards");
+    PrintEffects(session, effects);
+    return absl::OkStatus();
+  }
+  if (serves) RETURN_IF_ERROR(StartGroup(session, launcher, clone.group));
+  if (existing && flags.reset) watch.ReportReset(session);
+  if (!serves) session.Say("Next:  " + control::Command({"redis", clone.group}));
   return absl::OkStatus();
 }
 

@@ -30,7 +30,7 @@ void PrintLocalServer(const launcher::RunningServer& server) {
   const char* access =
       server.is_imported
           ? "The imported database keeps its accounts and passwords."
-          : "It listens on this machine only, and needs no password unless you set one.";
+          : "It needs no password, and admits only you and the users of up --allow-users.";
   std::cout << "Connect:  " << server.connect << "\n"
             << (server.spec.options.empty()
                     ? access
@@ -43,11 +43,10 @@ void PrintLocalServer(const launcher::RunningServer& server) {
 }  // namespace
 
 nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server) {
-  nlohmann::ordered_json json{{"volume", server.volume},
-                              {"engine", server.spec.engine},
-                              {"address", server.address},
-                              {"direct_address", DirectAddress(server)},
-                              {"connect", server.connect}};
+  nlohmann::ordered_json json{
+      {"volume", server.volume},   {"engine", server.spec.engine},
+      {"address", server.address}, {"direct_address", DirectAddress(server)},
+      {"connect", server.connect}, {"url", server.url}};
   json.update(EndpointSettingsJson(server.spec.endpoint, HostOfServer(server)));
   if (!server.password_file.empty()) json["password_file"] = server.password_file;
   if (!server.connect_readers.empty()) json["connect_readers"] = server.connect_readers;

@@ -8,7 +8,9 @@
 #include "cli/dynamodb/remove_region.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
+#include "cli/servers/server_effects.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
@@ -60,13 +62,16 @@ void PrintReturn(const Session& session, const BacktrackOptions& options, uint64
 
 // What would become invisible, and how to look at it first.
 absl::Status RunDry(const Session& session, control::VolumeView& view,
-                    const BacktrackOptions& options, const v1::Target& target) {
+                    const BacktrackOptions& options, const v1::Target& target,
+                    const control::ServerSpec& server) {
+  const Effects effects = EffectsOfBacktrack(server);
   const v1::VolumeState& state = view.state();
   const auto found = view.Locate(target);
   if (!found.ok()) return CannotGoBack(options, found.status());
   const v1::Commit& before = found->before();
   if (const auto* branch = BranchWith(state, before.lsn())) {
     PrintReturn(session, options, before.lsn(), state, *branch);
+    PrintEffects(session, effects);
     return absl::OkStatus();
   }
   if (session.json) {
@@ -77,6 +82,7 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
                                 {"can_go_back_to", state.history().retained_from()}};
     if (found->has_after()) json["first_invisible"] = CommitJson(found->after());
     session.Print(json);
+    PrintEffects(session, effects);
     return absl::OkStatus();
   }
   std::cout << "would backtrack to  " << CommitText(before) << "\n";
@@ -88,7 +94,11 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
     std::cout << "would hide          nothing: that is the newest commit\n";
   }
   const std::string lsn = absl::StrCat(before.lsn());
-  std::cout << "Preview:  " << control::Command({"page", options.volume, "0", "--at", lsn})
+  PrintEffects(session, effects);
+  std::cout << "Preview:  "
+            << (server.engine.empty() ? control::Command({"page", options.volume, "0", "--at", lsn})
+                                      : control::Command({"clone", options.volume, "preview",
+                                                          "--at", lsn, "--serve"}))
             << "    Apply:  " << control::Command({"backtrack", options.volume, "--to", lsn})
             << "\n";
   return absl::OkStatus();
@@ -125,7 +135,11 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (!possible.ok()) return CannotGoBack(options, possible);
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.volume));
   WarnOfUnpairing(*launcher, options.volume);
-  if (options.dry_run) return RunDry(session, *view, options, *target);
+  if (options.dry_run) {
+    ASSIGN_OR_RETURN(const auto server, ServerOrNone(*launcher, options.volume));
+    return RunDry(session, *view, options, *target, server);
+  }
+  const AccessWatch watch(*launcher, options.volume);
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();
@@ -144,6 +158,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
       json["replicas_restarted"] = went->replicas;
     }
     session.Print(json);
+    watch.ReportBacktrack(session);
     return absl::OkStatus();
   }
   std::cout << "volume " << options.volume << " backtracked to " << CommitText(done->forked_at())
@@ -152,6 +167,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (done->has_first_left()) {
     std::cout << "now hidden: " << CommitText(done->first_left()) << " and later\n";
   }
+  watch.ReportBacktrack(session);
   if (done->newest_left() > 0) {
     std::cout << "Undo:  "
               << control::Command(
@@ -172,7 +188,7 @@ void AddBacktrack(CLI::App& app, Session& session) {
                 "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)",
                 "--to,--at");
   verb->add_flag("--dry-run", options->dry_run,
-                 "Show the target commit and what would be hidden; change nothing");
+                 "Show the target commit and every effect; change nothing");
   verb->callback([&session, options] {
     if (options->to.empty()) throw CLI::RequiredError("--to");
     session.run = [&session, options] { return RunBacktrack(session, *options); };

@@ -4,6 +4,7 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -11,7 +12,9 @@
 #include "cli/format.h"
 #include "cli/guards/guard_flags.h"
 #include "cli/past.h"
+#include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
+#include "cli/servers/server_effects.h"
 #include "cli/servers/server_output.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
@@ -94,6 +97,35 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
             << Micros(made.opening_us()) << "\n";
 }
 
+Effects EffectsOfBranch(const launcher::Launcher& launcher, const BranchFlags& flags,
+                        const launcher::BranchRequest& request, const launcher::BranchPlan& plan) {
+  const control::ServerSpec server = plan.server.value_or(control::ServerSpec());
+  Effects effects;
+  if (request.reset) {
+    effects = EffectsOfReset(server, launcher.record().on_hosts());
+    if (plan.existing)
+      effects.insert(effects.begin(),
+                     "discard the data of volume " + plan.existing->name + ", and its history");
+  }
+  if ((request.reset || !plan.existing) && FindServerSpec(launcher, plan.parent.name).ok())
+    effects.emplace_back(
+        "detach its server from the parent's replication, archives, scheduled jobs and remote "
+        "tables");
+  if (!flags.init_sql.empty()) {
+    effects.push_back(plan.existing && !request.reset
+                          ? "restart its server and run " + flags.init_sql +
+                                ", unless that text ran last"
+                          : "run " + flags.init_sql + " before the first client connects");
+  }
+  if (request.expire_ms > 0)
+    effects.push_back("pause it when idle, and drop it after " + flags.expire +
+                      " without a client");
+  if (request.expire_ms == 0) effects.emplace_back("never let it expire");
+  if (flags.serve)
+    effects.emplace_back("start its server, or restart it if the new settings need that");
+  return effects;
+}
+
 absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& launcher,
                            const CloneOptions& options, const launcher::BranchRequest& branch) {
   const v1::CloneVolumeRequest& request = branch.clone;
@@ -101,12 +133,12 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
   if (!parent.ok()) return CannotClone(options, parent.status());
   const auto plan = launcher::PlanBranch(launcher, branch);
   if (!plan.ok()) return CannotClone(options, plan.status());
-  if (plan->existing)
-    session.Say((branch.reset ? "would discard the data of volume " : "would keep volume ") +
-                options.name);
+  const Effects effects = EffectsOfBranch(launcher, options.branch, branch, *plan);
   if (plan->existing && !branch.reset) {
+    session.Say("would keep volume " + options.name);
     if (session.json)
       session.Print({{"name", options.name}, {"parent", options.volume}, {"dry_run", true}});
+    PrintEffects(session, effects);
     return absl::OkStatus();
   }
   if (!request.has_target()) RETURN_IF_ERROR(parent->ConfirmNewest().status());
@@ -124,6 +156,7 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
                    {"forked_at", lsn},
                    {"dry_run", true}});
   }
+  PrintEffects(session, effects);
   return absl::OkStatus();
 }
 
@@ -170,6 +203,9 @@ absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, Cl
     session.Add("created", branch->made && !branch->was_reset);
     session.Add("reset", branch->was_reset);
   }
+  if (branch->made && !branch->was_reset && request.clone.has_target() &&
+      FindServerSpec(launcher, options.name).ok())
+    session.Say("its server has the accounts and passwords of that time");
   if (request.expire_ms > 0) {
     ASSIGN_OR_RETURN(const auto jobs,
                      launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
@@ -223,8 +259,11 @@ absl::Status RunClone(const Session& session, CloneOptions options) {
     if (!possible.ok()) return CannotClone(options, possible);
   }
   if (options.dry_run) return ShowClonePlan(session, launcher, options, request);
+  std::optional<AccessWatch> watch;
+  if (request.reset) watch.emplace(launcher, options.name);
   for (int attempt = 1;; ++attempt) {
     absl::Status made = MakeBranch(session, launcher, options, request);
+    if (made.ok() && watch) watch->ReportReset(session);
     if (!absl::IsAborted(made) || attempt == kAttempts) return made;
     session.Take();
   }
@@ -241,7 +280,8 @@ void AddClone(CLI::App& app, Session& session) {
   AddTimeOption(
       *verb, options->at,
       "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
-  verb->add_flag("--dry-run", options->dry_run, "Check the name and the time; change nothing");
+  verb->add_flag("--dry-run", options->dry_run,
+                 "Check the name and the time, and show every effect; change nothing");
   AddBranchFlags(*verb, options->branch);
   AddGuardFlags(*verb, {servers::Guard::kReaders}, options->branch.overrides);
   verb->callback([&session, options] {

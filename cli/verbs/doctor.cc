@@ -49,7 +49,7 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   for (const control::Story& problem : servers.problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
-  for (const control::Story& note : servers.unchecked) {
+  for (const control::Story& note : servers.notes) {
     findings.push_back({Severity::kNote, note.what, note.why, note.next});
   }
   if (session.json) {

@@ -13,7 +13,9 @@
 #include "cli/guards/guard_flags.h"
 #include "cli/guards/wipe_guards.h"
 #include "cli/report.h"
+#include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
+#include "cli/servers/server_effects.h"
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
@@ -76,16 +78,20 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
         {"there is no process or server " + volume, "", control::Command({"status"})});
   }
   RETURN_IF_ERROR(spec.status());
+  const nlohmann::ordered_json json{
+      {"action", "restart"}, {"volume", volume}, {"dry_run", dry_run}};
   if (dry_run) {
     session.Say(absl::StrCat("would restart ", spec->engine, " on volume ", volume));
-  } else {
-    const launcher::ServerRequest request{
-        .engine = spec->engine, .volume = volume, .restart = true};
-    ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
-    if (!server.summary.empty()) session.Say(server.summary);
+    if (session.json) session.Print(json);
+    PrintEffects(session, EffectsOfRestart(*spec));
+    return absl::OkStatus();
   }
-  if (session.json)
-    session.Print({{"action", "restart"}, {"volume", volume}, {"dry_run", dry_run}});
+  const AccessWatch watch(launcher, volume);
+  const launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .restart = true};
+  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  if (!server.summary.empty()) session.Say(server.summary);
+  if (session.json) session.Print(json);
+  watch.Report(session);
   return absl::OkStatus();
 }
 

@@ -13,9 +13,11 @@
 #include "control/base/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/leftovers.h"
+#include "launcher/users/allowed_users.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
 #include "process/status_macros.h"
+#include "process/users/own_filter.h"
 
 namespace hexad::cli {
 namespace {
@@ -84,6 +86,9 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
     launcher::ProcessIdentity identity = self->identity;
     if (!spec->at) identity.writes_to = spec->volume;
     if (absl::Status kept = launcher->dir().Remember(name, identity); !kept.ok()) return kept;
+  }
+  if (!launcher->record().on_hosts()) {
+    setenv(process::kUsersDirVariable, launcher::UsersDir(launcher->dir().folder()).c_str(), 1);
   }
   session.Flush();
   absl::Status failed = BecomeMount(*words);

@@ -5,14 +5,17 @@
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
+#include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/programs_option.h"
 #include "cli/servers/server_output.h"
+#include "cli/servers/show_server.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "control/servers/candidates.h"
@@ -43,6 +46,7 @@ struct ServerOptions {
   std::vector<std::string> reset;
   int port = 0;  // 0: not given
   bool stop = false;
+  bool show = false;
   std::string switch_to;
   std::string program_dir;
   std::string upgrade;
@@ -116,6 +120,18 @@ absl::Status CheckIsNoCommand(const launcher::Launcher& launcher, const std::str
                               control::Command(command->second)});
 }
 
+absl::Status RunRequest(const Session& session, launcher::Launcher& launcher,
+                        const launcher::ServerRequest& request, const ServerOptions& options,
+                        bool is_group) {
+  if (!options.upgrade.empty()) return RunMajorUpgrade(session, launcher, request, options.upgrade);
+  if (request.engine == "redis" && (is_group || options.shards > 0))
+    return RunGroupServer(session, launcher, request, options.shards);
+  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  process::WarnOfMissingCacheDirectory(request.cache);
+  PrintRunningServer(session, server);
+  return absl::OkStatus();
+}
+
 absl::Status RunServer(const Session& session, const launcher::Engine& engine,
                        const ServerOptions& options) {
   std::vector<std::string> words = options.rest;
@@ -131,6 +147,9 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  if (options.show &&
+      (!words.empty() || options.endpoint.any() || options.cache != process::CacheSettings()))
+    return control::WrongUsage({"--show changes no settings", "", "give them in another command"});
   if (options.stop && (options.endpoint.any() || options.cache != process::CacheSettings())) {
     return control::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
   }
@@ -141,6 +160,10 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (absl::Status meant = CheckIsNoCommand(*launcher, engine.name, volume); !meant.ok()) {
     return meant;
   }
+  if (options.show)
+    return ForVolumeOrGroup(
+        session, volume,
+        std::bind_front(ShowServer, std::cref(session), std::cref(*launcher), engine.name));
   if (options.stop)
     return ForVolumeOrGroup(
         session, volume,
@@ -156,13 +179,13 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.program_dir = options.program_dir;
   launcher::PauseIfExpiring(*launcher, request);
   RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
-  if (!options.upgrade.empty())
-    return RunMajorUpgrade(session, *launcher, request, options.upgrade);
-  if (engine.name == "redis" && (group || options.shards > 0))
-    return RunGroupServer(session, *launcher, request, options.shards);
-  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(*launcher).serve(*launcher, request));
-  process::WarnOfMissingCacheDirectory(request.cache);
-  PrintRunningServer(session, server);
+  std::optional<AccessWatch> watch;
+  // Any restart loses a password that the server has only in memory.
+  if (!request.options.set.empty() || !request.options.reset.empty() || options.endpoint.any() ||
+      request.port || request.cache != process::CacheSettings() || !request.program_dir.empty())
+    watch.emplace(*launcher, group ? group->VolumeOf(1) : volume);
+  RETURN_IF_ERROR(RunRequest(session, *launcher, request, options, group.has_value()));
+  if (watch) watch->Report(session);
   return absl::OkStatus();
 }
 
@@ -195,13 +218,17 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                        "Convert the data to this major version; a backtrack undoes that")
           ->type_name("VERSION")
           ->excludes("--stop", "--switch-to");
+  verb->add_flag("--show", options->show,
+                 "Print the saved options and the engine's version; change nothing")
+      ->excludes("--stop", "--switch-to", "--port", "--reset", "--use-reserve", "--bin",
+                 "--upgrade");
   if (engine.name == "redis") {
     upgrade->group("");
     verb->add_option("--shards", options->shards,
                      "Create a Redis Cluster on the volumes VOLUME-1 to VOLUME-N")
         ->type_name("N")
         ->check(CLI::Range(2, control::kMaxShards))
-        ->excludes("--stop", "--switch-to");
+        ->excludes("--stop", "--switch-to", "--show");
   }
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,

@@ -10,6 +10,7 @@
 #include "cli/faults/fault_timer.h"
 #include "cli/interrupt.h"
 #include "cli/past.h"
+#include "cli/status/users.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
@@ -38,11 +39,16 @@ void ShowOnce(const Session& session, launcher::Launcher& launcher) {
   control::ClusterPicture cluster = launcher::Look(launcher);
   FindOldest(launcher, cluster);
   FindRoles(launcher, cluster);
-  if (session.json) return session.Print(StatusJson(cluster));
+  if (session.json) {
+    nlohmann::ordered_json status = StatusJson(cluster);
+    AddUsersJson(launcher.dir().folder(), status);
+    return session.Print(status);
+  }
   PrintStatus(cluster,
               {.folder = session.dir,
                .colour = session.colour,
-               .timed_faults = TimedFaultsText(session.dir)},
+               .timed_faults = TimedFaultsText(session.dir),
+               .users = UsersText(launcher.dir().folder())},
               std::cout);
 }
 

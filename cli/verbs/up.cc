@@ -12,6 +12,7 @@
 #include "cli/hosts/commands.h"
 #include "cli/past.h"
 #include "cli/status/fault_marks.h"
+#include "cli/status/users.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
@@ -190,6 +191,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   FindRoles(*launcher, cluster);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
+    AddUsersJson(launcher->dir().folder(), status);
     status["stopped_stores"] = stopped_stores;
     status["troubles"] = nlohmann::ordered_json::array();
     for (const absl::Status& trouble : launcher->troubles()) {
@@ -201,7 +203,10 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   } else {
     std::cout << RetainedLog(cluster) << "\n\n";
     PrintStatus(WithoutStartErrors(cluster, *launcher),
-                {.folder = session.dir, .colour = session.colour}, std::cout);
+                {.folder = session.dir,
+                 .colour = session.colour,
+                 .users = UsersText(launcher->dir().folder())},
+                std::cout);
     std::cout << "Watch it in a browser:  " << control::Command({"console"}) << std::endl;
     PrintStartErrors(*launcher);
   }
@@ -232,6 +237,10 @@ void AddUp(CLI::App& app, Session& session) {
   verb->add_option(
       "--replicas", request->replicas,
       "Number of read-only SQL replicas, up to 15 (default: 0); saved for later starts");
+  verb->add_option("--allow-users", request->allow_users,
+                   "Other users of this machine who may connect to the databases: a list, all or "
+                   "none (default: none); saved for later starts")
+      ->type_name("USERS");
   verb->add_flag("--faults", request->faults,
                  "Enable network and disk faults (cut, slow, disk); restarts a cluster that runs "
                  "without them");

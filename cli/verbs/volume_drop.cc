@@ -18,11 +18,13 @@
 #include "cli/guards/guard_flags.h"
 #include "cli/mirror/stop.h"
 #include "cli/servers/groups.h"
+#include "cli/servers/server_effects.h"
 #include "control/base/explain.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
@@ -44,10 +46,9 @@ struct DropOptions {
   servers::GuardOverrides overrides = {};
 };
 
-void SayJobStops(const Session& session, control::JobKind kind, const char* stops) {
-  session.Say(absl::StrCat("its ", NameOf(kind), " ", stops, "; ",
-                           kind == control::JobKind::kBackup ? "the archive stays"
-                                                             : "the other cluster's volume stays"));
+const char* WhatOutlivesJob(control::JobKind kind) {
+  return kind == control::JobKind::kBackup ? "the archive stays"
+                                           : "the other cluster's volume stays";
 }
 
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
@@ -58,23 +59,28 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return launcher::UnknownVolume(name);
   const std::string& writer = volume->writer;
+  // The drop also removes a server whose settings are damaged.
+  Effects effects = EffectsOfDrop(ServerOrNone(launcher, name).value_or(control::ServerSpec()));
+  for (const control::JobStatus& job : cluster.jobs.all) {
+    if (job.id.volume == name && !absl::IsNotFound(job.spec.status()))
+      effects.push_back(
+          absl::StrCat("stop its ", NameOf(job.id.kind), "; ", WhatOutlivesJob(job.id.kind)));
+  }
+  if (launcher::HoldsTables(launcher, name))
+    effects.emplace_back("stop listing its DynamoDB backups, which stay as volumes");
   if (session.json) {
     session.Print({{"would_drop", name},
                    {"pgs", volume->pgs.size()},
                    {"pages", volume->pages_seen},
                    {"writer", writer},
                    {"dry_run", true}});
-    return absl::OkStatus();
+  } else {
+    std::cout << "would drop volume " << name << ": " << Thousands(volume->pages_seen)
+              << " pages in " << Count(volume->pgs.size(), "PG") << "\n";
+    if (!writer.empty())
+      std::cout << writer << " writes to it, so it would be refused without --force\n";
   }
-  std::cout << "would drop volume " << name << ": " << Thousands(volume->pages_seen) << " pages in "
-            << Count(volume->pgs.size(), "PG") << "\n";
-  if (!writer.empty()) {
-    std::cout << writer << " writes to it, so it would be refused without --force\n";
-  }
-  for (const control::JobStatus& job : cluster.jobs.all) {
-    if (job.id.volume == name && !absl::IsNotFound(job.spec.status()))
-      SayJobStops(session, job.id.kind, "would stop");
-  }
+  PrintEffects(session, effects);
   return absl::OkStatus();
 }
 
@@ -91,7 +97,8 @@ absl::Status CleanUp(const Session& session, launcher::Launcher& launcher, const
   ASSIGN_OR_RETURN(
       const launcher::RemovedLeftovers removed,
       CleanUpAfterDrop(launcher, name, dropped, std::bind_front(LeavePeers, std::cref(session))));
-  for (const control::JobKind kind : removed.jobs) SayJobStops(session, kind, "stopped");
+  for (const control::JobKind kind : removed.jobs)
+    session.Say(absl::StrCat("its ", NameOf(kind), " stopped; ", WhatOutlivesJob(kind)));
   if (removed.table_backups.empty()) return absl::OkStatus();
   session.Say(absl::StrCat(
       "its DynamoDB backups stay, as the volumes ", absl::StrJoin(removed.table_backups, ", "),

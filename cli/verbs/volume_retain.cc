@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/servers/server_effects.h"
 #include "cli/target.h"
 #include "control/base/explain.h"
 #include "control/volume_view.h"
@@ -65,6 +66,10 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
       "volume ", volume, options.dry_run ? " would retain " : " retains ",
       RetentionText(*retention),
       oldest.lsn() == 0 ? "" : absl::StrCat("; it can backtrack to ", CommitText(oldest), " now")));
+  if (options.dry_run &&
+      (retention->window_ms < now.window_ms || retention->log_bytes < now.log_bytes))
+    PrintEffects(session,
+                 {"delete the history beyond that limit; raising it again brings none back"});
   return absl::OkStatus();
 }
 

@@ -74,6 +74,13 @@ void HostFitnessFields(JsonValue json, HostFitness& fitness) {
   json.Optional("needs", fitness.needs, ServerNeedsFields);
 }
 
+void CandidateOptionFields(JsonValue json, CandidateOptionReport& options) {
+  json.Field("state", options.state, NamesUpTo(OptionState::kRefused));
+  json.OmittedIf(options.state != OptionState::kRefused, "refusal", options.refusal,
+                 CandidateStory);
+  json.Field("version", options.version, CandidateText);
+}
+
 void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Field("phase", candidate.phase, NamesUpTo(CandidatePhase::kStopping));
   json.Field("generation", candidate.generation, Unsigned());
@@ -85,6 +92,9 @@ void CandidateFields(JsonValue json, Candidate& candidate) {
   json.Optional("fitness", candidate.fitness, HostFitnessFields);
   json.OmittedIf(!candidate.is_clone, "is_clone", candidate.is_clone);
   json.Optional("replica", candidate.replica, CandidateReplicaFields);
+  json.Optional("options", candidate.options, CandidateOptionFields);
+  json.OmittedIfEmpty("problems", candidate.findings.problems, ListOf(CandidateStory));
+  json.OmittedIfEmpty("notes", candidate.findings.notes, ListOf(CandidateStory));
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
@@ -105,6 +115,14 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
     texts.insert(texts.end(),
                  {&status.state, &status.problem.what, &status.problem.why, &status.problem.next});
   }
+  if (candidate.options) {
+    Story& refusal = candidate.options->refusal;
+    texts.insert(texts.end(),
+                 {&refusal.what, &refusal.why, &refusal.next, &candidate.options->version});
+  }
+  for (std::vector<Story>* stories : {&candidate.findings.problems, &candidate.findings.notes}) {
+    for (Story& story : *stories) texts.insert(texts.end(), {&story.what, &story.why, &story.next});
+  }
   for (std::string* text : texts) {
     if (text->size() > text_bytes) *text = text->substr(0, text_bytes) + "...";
   }
@@ -115,6 +133,11 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
 
 const char* NameOf(CandidatePhase phase) {
   return kCandidatePhaseNames.at(static_cast<size_t>(phase));
+}
+
+const char* NameOf(OptionState state) {
+  constexpr std::array kNames = {"applied", "pending", "need_restart", "refused"};
+  return kNames.at(static_cast<size_t>(state));
 }
 
 std::string Candidate::Address(int port) const {

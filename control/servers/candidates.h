@@ -65,6 +65,22 @@ struct HostFitness {
   std::optional<ServerNeeds> needs = {};  // while it serves
 };
 
+// Whether a running server has the options of the spec that its candidate follows.
+enum class OptionState { kApplied, kPending, kNeedRestart, kRefused };
+const char* NameOf(OptionState state);
+
+struct CandidateOptionReport {
+  OptionState state = OptionState::kApplied;
+  Story refusal = {};
+  std::string version = {};  // "PostgreSQL 15.18", when this host last served
+};
+
+// For doctor, about a server that runs. Nothing waits for them to end, because a restart is no sure remedy.
+struct ServerFindings {
+  std::vector<Story> problems = {};
+  std::vector<Story> notes = {};
+};
+
 struct Candidate {
   std::string name = {};     // its advertised host; an IPv6 address has no brackets
   std::string machine = {};  // Caller::host
@@ -78,7 +94,9 @@ struct Candidate {
   std::optional<HostFitness> fitness = {};         // nothing: its release checks none
   bool is_clone = false;                           // its host's clone manager runs it
   std::optional<CandidateReplica> replica = {};
-  bool is_untried = false;  // CloneState::kUntried
+  bool is_untried = false;                            // CloneState::kUntried
+  std::optional<CandidateOptionReport> options = {};  // nothing: its release reloads none
+  ServerFindings findings = {};                       // while it serves
 
   bool is_fit() const { return !fitness || !fitness->obstacle; }
   bool is_active() const { return phase >= CandidatePhase::kStarting; }

@@ -56,6 +56,7 @@ struct WriteAttempt {
   WritePart part;
   std::string_view bytes;
   FileTime now;
+  const WriteThrough* write_through;
   std::shared_ptr<const std::string> kept = nullptr;
 
   void Keep() {
@@ -63,22 +64,29 @@ struct WriteAttempt {
     kept = std::make_shared<const std::string>(bytes);
     bytes = *kept;
   }
-  Answer<Done> operator()(MountState& state) const {
-    return state.files.Write(part.file, part.offset, bytes, now);
+  // The value says whether the reply must wait until the write is durable.
+  Answer<bool> operator()(MountState& state) const {
+    return {state.files.Write(part.file, part.offset, bytes, now).error,
+            write_through->CoversWrite(state.lookups.NameOf(part.file), part)};
   }
 };
 
 void ApplyWrite(fuse_req_t request, const WriteAttempt& attempt) {
   FuseContext& context = ContextOf(request);
+  const auto reply = [request, &context, part = attempt.part](const Answer<bool>& written) {
+    if (written.ok()) {
+      fuse_reply_write(request, part.size);
+    } else {
+      fuse_reply_err(request, written.error);
+    }
+    context.write_order.Answered(part);
+  };
   context.files.Change(
       attempt,
-      [request, &context, part = attempt.part](const Answer<Done>& written) {
-        if (written.ok()) {
-          fuse_reply_write(request, part.size);
-        } else {
-          fuse_reply_err(request, written.error);
-        }
-        context.write_order.Answered(part);
+      [&files = context.files, part = attempt.part, reply](const Answer<bool>& written) {
+        if (!written.ok() || !written.value) return reply(written);
+        files.Heard(part.caller());  // or the sync would wait for this write() to return
+        ReplyWhenDurable(files, part.thread, written, reply);
       },
       attempt.part.thread);
 }
@@ -94,7 +102,7 @@ void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t s
   }
   // Before the answer: until then the thread cannot leave its call.
   if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
-  WriteAttempt attempt{part, {bytes, size}, Now()};
+  WriteAttempt attempt{part, {bytes, size}, Now(), &ContextOf(request).write_through};
   const auto defer = [&]() -> WriteOrder::Resume {
     attempt.Keep();
     return [request, attempt] { ApplyWrite(request, attempt); };
@@ -130,14 +138,16 @@ void Allocate(fuse_req_t request, fuse_ino_t file, int mode, off_t offset, off_t
   if (rest != 0 && !clears) return (void)fuse_reply_err(request, EOPNOTSUPP);
   const auto from = static_cast<uint64_t>(offset);
   const auto size = static_cast<uint64_t>(length);
-  Asked(request).Change(
+  // Never written through: InnoDB punches a hole after each write of a compressed page.
+  const FuseCaller caller = Asked(request);
+  caller.files.Change(
       [=, file = Ino(file), now = Now()](MountState& state) {
         Answer<Done> answer;
         if (!keeps_size) answer = state.files.Reserve(file, from + size, now);
         if (answer.ok() && clears) answer = state.files.Punch(file, from, size, now);
         return answer;
       },
-      ReplyDone(request));
+      ReplyDone(request), caller.thread);
 }
 
 void Seek(fuse_req_t request, fuse_ino_t file, off_t offset, int whence, fuse_file_info*) {

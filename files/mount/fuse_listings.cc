@@ -64,7 +64,7 @@ Answer<Listed> List(MountState& state, Ino folder, uint64_t after, size_t most, 
   }
   // How many fit is known before they are told: the kernel forgets each that it was told of.
   if (answer.ok()) {
-    for (const Entry& entry : answer.value.entries) state.lookups.Add(entry.ino);
+    for (const Entry& entry : answer.value.entries) state.lookups.Add(entry.ino, entry.name);
   }
   return answer;
 }

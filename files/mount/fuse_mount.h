@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "files/mount/mounted_files.h"
+#include "files/mount/write_through.h"
 #include "process/mount_table.h"
 
 struct fuse_lowlevel_ops;
@@ -25,6 +26,7 @@ struct FusePlace {
   bool absolute_links = true;   // see RefuseAbsoluteLinks
   bool is_private = false;      // it vanishes with its mount namespace
   bool syncs_on_close = false;  // close() is also an fdatasync()
+  WriteThrough write_through = {};
 };
 
 struct FuseHandlers {

@@ -14,10 +14,10 @@ namespace {
 
 // For whatever answers with a file's name: the kernel knows the file from then on.
 template <class Operation>
-auto Counted(Operation operation) {
-  return [operation = std::move(operation)](MountState& state) {
-    auto answer = operation(state.files);
-    if (answer.ok()) state.lookups.Add(answer.value.ino);
+auto Counted(const char* name, Operation operation) {
+  return [name = std::string(name), operation = std::move(operation)](MountState& state) {
+    auto answer = operation(state.files, name);
+    if (answer.ok()) state.lookups.Add(answer.value.ino, name);
     return answer;
   };
 }
@@ -32,9 +32,10 @@ auto ReplyEntry(fuse_req_t request) {
 }
 
 void LookUp(fuse_req_t request, fuse_ino_t folder, const char* name) {
-  Asked(request).Read(Counted([folder = Ino(folder), name = std::string(name)](FileSystem& files) {
-                        return files.Find(folder, name);
-                      }),
+  const auto find = [folder = Ino(folder)](FileSystem& files, const std::string& entry) {
+    return files.Find(folder, entry);
+  };
+  Asked(request).Read(Counted(name, find),
                       [request, reply = ReplyEntry(request)](const Answer<Attributes>& answer) {
                         if (answer.error != ENOENT) return reply(answer);
                         fuse_entry_param nobody{};  // the kernel remembers that as well
@@ -59,10 +60,11 @@ void Make(fuse_req_t request, fuse_ino_t folder, const char* name, NewFile file)
   const fuse_ctx* who = fuse_req_ctx(request);
   file.uid = who->uid;
   file.gid = who->gid;
-  Asked(request).Change(
-      Counted([folder = Ino(folder), name = std::string(name), file = std::move(file),
-               now = Now()](FileSystem& files) { return files.Make(folder, name, file, now); }),
-      ReplyEntry(request));
+  auto make = [folder = Ino(folder), file = std::move(file), now = Now()](
+                  FileSystem& files, const std::string& entry) {
+    return files.Make(folder, entry, file, now);
+  };
+  Asked(request).Change(Counted(name, std::move(make)), ReplyEntry(request));
 }
 
 void MakeNode(fuse_req_t request, fuse_ino_t folder, const char* name, mode_t mode, dev_t device) {
@@ -86,10 +88,11 @@ void MakeSymbolicLink(fuse_req_t request, const char* target, fuse_ino_t folder,
 }
 
 void LinkName(fuse_req_t request, fuse_ino_t file, fuse_ino_t folder, const char* name) {
-  Asked(request).Change(
-      Counted([file = Ino(file), folder = Ino(folder), name = std::string(name),
-               now = Now()](FileSystem& files) { return files.Link(file, folder, name, now); }),
-      ReplyEntry(request));
+  const auto link = [file = Ino(file), folder = Ino(folder), now = Now()](
+                        FileSystem& files, const std::string& entry) {
+    return files.Link(file, folder, entry, now);
+  };
+  Asked(request).Change(Counted(name, link), ReplyEntry(request));
 }
 
 void Remove(fuse_req_t request, fuse_ino_t folder, const char* name, bool is_folder) {
@@ -109,14 +112,6 @@ void RemoveFolder(fuse_req_t request, fuse_ino_t folder, const char* name) {
   Remove(request, folder, name, true);
 }
 
-// Adds the entry's inode if it is a directory. False if pages are missing.
-bool CollectDirectory(FileSystem& files, Ino folder, const std::string& name,
-                      std::vector<Ino>& found) {
-  const Answer<Attributes> entry = files.Find(folder, name);
-  if (entry.ok() && S_ISDIR(entry.value.mode)) found.push_back(entry.value.ino);
-  return entry.error != kWantsPages;
-}
-
 void Rename(fuse_req_t request, fuse_ino_t from, const char* name, fuse_ino_t to, const char* as,
             unsigned flags) {
   if ((flags & ~(RENAME_NOREPLACE | RENAME_EXCHANGE)) != 0) {
@@ -128,13 +123,19 @@ void Rename(fuse_req_t request, fuse_ino_t from, const char* name, fuse_ino_t to
   Asked(request).Change(
       [from = Ino(from), name = std::string(name), to = Ino(to), as = std::string(as), how,
        now = Now()](MountState& state) -> Answer<std::vector<Ino>> {
+        const Answer<Attributes> source = state.files.Find(from, name);
+        const Answer<Attributes> target = state.files.Find(to, as);
+        if (source.error == kWantsPages || target.error == kWantsPages) return {kWantsPages};
         std::vector<Ino> moved;
-        if (from != to && (!CollectDirectory(state.files, from, name, moved) ||
-                           !CollectDirectory(state.files, to, as, moved))) {
-          return {kWantsPages};
+        for (const Answer<Attributes>& entry : {source, target}) {
+          if (from != to && entry.ok() && S_ISDIR(entry.value.mode))
+            moved.push_back(entry.value.ino);
         }
         state.removals.Note(SteadyNow());
-        return {state.files.Rename(from, name, to, as, how, now).error, std::move(moved)};
+        const int error = state.files.Rename(from, name, to, as, how, now).error;
+        if (error == 0) state.lookups.Rename(source.value.ino, as);
+        if (error == 0 && how == Renaming::kExchange) state.lookups.Rename(target.value.ino, name);
+        return {error, std::move(moved)};
       },
       [request](const Answer<std::vector<Ino>>& moved) {
         // The kernel's cached listing of a moved directory has the old "..".

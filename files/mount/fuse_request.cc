@@ -40,7 +40,8 @@ FuseContext& ContextOf(fuse_req_t request) {
 MountedFiles& FilesOf(fuse_req_t request) { return ContextOf(request).files; }
 
 FuseCaller Asked(fuse_req_t request) {
-  const FuseCaller caller{FilesOf(request), fuse_req_ctx(request)->pid};
+  const FuseCaller caller{FilesOf(request), fuse_req_ctx(request)->pid,
+                          ContextOf(request).write_through};
   caller.files.Heard(caller.thread);
   return caller;
 }

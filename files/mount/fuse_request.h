@@ -6,12 +6,14 @@
 #include <fuse3/fuse_lowlevel.h>
 #include <sys/stat.h>
 
+#include <cerrno>
 #include <cstdint>
 #include <ctime>
 #include <utility>
 
 #include "files/mount/mounted_files.h"
 #include "files/mount/write_order.h"
+#include "files/mount/write_through.h"
 
 namespace hexad::compute::files {
 
@@ -28,20 +30,36 @@ struct FuseContext {
   fuse_session* session = nullptr;
   WriteOrder write_order;
   bool syncs_on_close = false;
+  WriteThrough write_through;
 };
+
+// Replies once the change that `answer` reports is durable. A killed thread gets the answer early:
+// the change is applied, and the kernel's caches must match.
+template <class T, class Reply>
+void ReplyWhenDurable(MountedFiles& files, pid_t thread, const Answer<T>& answer, Reply reply) {
+  files.Sync([answer, reply = std::move(reply)](
+                 int error) { reply(error == 0 || error == EINTR ? answer : Answer<T>{error}); },
+             thread);
+}
 
 // Runs operations on behalf of a request's thread.
 struct FuseCaller {
   MountedFiles& files;
   pid_t thread;
+  const WriteThrough& write_through;
 
   template <class Attempt, class Reply>
   void Read(Attempt attempt, Reply reply) const {
     files.Read(std::move(attempt), std::move(reply), thread);
   }
+  // Of metadata.
   template <class Attempt, class Reply>
   void Change(Attempt attempt, Reply reply) const {
-    files.Change(std::move(attempt), std::move(reply), thread);
+    auto finish = [caller = *this, reply = std::move(reply)](const auto& answer) {
+      if (!answer.ok() || !caller.write_through.CoversMetadata(caller.thread)) return reply(answer);
+      ReplyWhenDurable(caller.files, caller.thread, answer, reply);
+    };
+    files.Change(std::move(attempt), std::move(finish), thread);
   }
 };
 

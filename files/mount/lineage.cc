@@ -25,21 +25,34 @@ std::optional<Lsn> CollectBacktracks(const quorum::Path& path, Lsn end, std::set
   return unwritten;
 }
 
+// Adds those that DescribeLineage lists. Returns whether no record follows the last one.
+bool ListBacktracks(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to,
+                    std::set<uint64_t>& lsns) {
+  for (const quorum::Branch& branch : history.branches) {
+    CollectBacktracks(branch.path, branch.end.at, lsns);
+  }
+  const std::optional<Lsn> unwritten = CollectBacktracks(history.path, vdl, lsns);
+  if (unwritten.has_value()) lsns.insert(unwritten->value());
+  lsns.erase(lsns.begin(), lsns.upper_bound(replayed_to.value()));
+  return unwritten.has_value();
+}
+
 }  // namespace
+
+Lsn LastBacktrack(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to) {
+  std::set<uint64_t> lsns;
+  ListBacktracks(history, vdl, replayed_to, lsns);
+  return lsns.empty() ? Lsn::None() : Lsn(*lsns.rbegin());
+}
 
 std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to,
                             bool is_restored) {
   const quorum::Path& path = history.path;
   std::set<uint64_t> lsns;
-  for (const quorum::Branch& branch : history.branches) {
-    CollectBacktracks(branch.path, branch.end.at, lsns);
-  }
-  const std::optional<Lsn> unwritten = CollectBacktracks(path, vdl, lsns);
-  if (unwritten.has_value()) lsns.insert(unwritten->value());
-  lsns.erase(lsns.begin(), lsns.upper_bound(replayed_to.value()));
+  const bool just_backtracked = ListBacktracks(history, vdl, replayed_to, lsns);
   const bool is_clone = is_restored || path.At(0).timeline != path.timeline();
   std::string line = absl::StrCat(path.timeline().value(), is_clone ? " true" : " false",
-                                  unwritten.has_value() ? " true" : " false");
+                                  just_backtracked ? " true" : " false");
   for (const uint64_t lsn : lsns) absl::StrAppend(&line, " ", lsn);
   return line;
 }

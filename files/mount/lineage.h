@@ -17,6 +17,8 @@ namespace hexad::compute::files {
 // out: a replayer undid only its own unpublished commits. A restored volume counts as a clone.
 std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to = Lsn(),
                             bool is_restored = false);
+// The last LSN of that line; None() if it has none.
+Lsn LastBacktrack(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to);
 
 // Writes that line, and a second one with the volume's family if it was ever a mirror.
 // REQUIRES: the volume was just opened for writing.

@@ -40,6 +40,7 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "process/users/own_filter.h"
 #include "proto/version_text.h"
 
 namespace hexad::compute::files {
@@ -116,6 +117,16 @@ Ending NotStarted(const absl::Status& why) {
   return {UserErrorOf(why) == UserError::kFenced ? kFenced : kFailed, why};
 }
 
+FusePlace PlaceOf(const Flags& flags, const OwnedCommand& command) {
+  return {.folder = flags.folder,
+          .volume = flags.open.volume,
+          .read_only = flags.open.at.has_value(),
+          .absolute_links = flags.serves.empty(),
+          .is_private = flags.is_private,
+          .syncs_on_close = flags.syncs_on_close,
+          .write_through = WriteThrough(flags.serves, command.pid())};
+}
+
 Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
@@ -163,9 +174,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   }
   housekeeping.TidySoon();
   server.Attach(opened->volume, *files);
-  const FusePlace place{flags.folder,         flags.open.volume, flags.open.at.has_value(),
-                        flags.serves.empty(), flags.is_private,  flags.syncs_on_close};
-  auto mounted = FuseMount::Mount(place, *files, [events] {
+  auto mounted = FuseMount::Mount(PlaceOf(flags, command), *files, [events] {
     events->unmounted = true;
     Events::Wake();
   });
@@ -217,6 +226,8 @@ Ending Run(Flags flags) {
     return {kFailed, absl::ErrnoToStatus(errno, absl::StrCat("cannot read ", flags.open.topology))};
   }
   if (absl::Status device = CheckDevice(); !device.ok()) return {kFailed, device};
+  const absl::Status filters = process::StartUserFilterFromEnvironment();
+  if (!filters.ok()) return {kFailed, filters};
   if (flags.is_private) {
     if (absl::Status hidden = HideMounts(); !hidden.ok()) return {kFailed, hidden};
   }
@@ -322,7 +333,8 @@ int main(int argc, char** argv) {
                  "On exit, append a line to this file: the pid, a colon and the error, if any");
   hexad::compute::files::AddNetworkFlags(app, flags);
   app.add_option("--serves", flags.serves,
-                 "Database engine that COMMAND runs; it cannot create absolute symbolic links");
+                 "Database engine that COMMAND runs; it cannot create absolute symbolic links, and "
+                 "the mount syncs what that engine acknowledges without an fsync");
   app.add_option("--lineage-file", flags.lineage_file,
                  "Write the volume's timeline and backtracks to this file before COMMAND starts");
   app.add_option("--most-pages", flags.most_pages, "Capacity of the file system, in pages")

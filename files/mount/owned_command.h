@@ -46,6 +46,7 @@ class OwnedCommand {
 
   // Null without CommandOptions::leased.
   const std::shared_ptr<LeaseDeadline>& lease() const { return lease_; }
+  pid_t pid() const { return pid_; }  // 0 without a command
   uid_t user() const { return user_; }
   gid_t group() const { return group_; }
 

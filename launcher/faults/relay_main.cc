@@ -15,6 +15,7 @@
 #include "process/read_file.h"
 #include "process/server_process.h"
 #include "process/status_macros.h"
+#include "process/users/own_filter.h"
 #include "process/write_file.h"
 
 namespace hexad::faults {
@@ -57,6 +58,8 @@ int Run(const std::string& links_file, const std::string& rules_file) {
   process::RaiseFileLimit();
   // By default the kernel may end a wait 50 us late, a tenth of a distance between zones.
   prctl(PR_SET_TIMERSLACK, 1);
+  const absl::Status filters = process::StartUserFilterFromEnvironment();
+  if (!filters.ok()) return Fail(filters);
   const auto links = ReadLinks(links_file);
   if (!links.ok()) return Fail(links.status());
   const auto relay = Relay::Listen(*links);

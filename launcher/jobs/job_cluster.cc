@@ -1,6 +1,5 @@
 #include "launcher/jobs/job_cluster.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -19,6 +18,7 @@
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/jobs/host_files.h"
+#include "launcher/machine/directory_identity.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/starter.h"
 #include "process/status_macros.h"
@@ -57,16 +57,6 @@ std::string LabelOf(const fs::path& path) {
       label, [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '_'; }, '-');
   label = label.substr(std::min(label.find_first_not_of("-_"), label.size()), 40);
   return label.empty() ? "peer" : label;
-}
-
-// A rename or a reboot keeps it, and a copy does not.
-absl::StatusOr<std::string> IdentityOfDirectory(const std::string& folder) {
-  struct statx found = {};
-  if (statx(AT_FDCWD, folder.c_str(), 0, STATX_INO | STATX_BTIME, &found) != 0) {
-    return absl::ErrnoToStatus(errno, "cannot examine " + folder);
-  }
-  if ((found.stx_mask & STATX_BTIME) == 0) found.stx_btime = {};
-  return absl::StrCat(found.stx_ino, "-", found.stx_btime.tv_sec, ".", found.stx_btime.tv_nsec);
 }
 
 // The dot keeps them apart from the volumes' own directories there.

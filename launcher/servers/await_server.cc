@@ -86,7 +86,7 @@ class StartWatch {
     if (server.spec.endpoint.exists()) {
       if (auto routed = IsBehindEndpoint(server); !routed.value_or(false)) return routed;
     }
-    if (!probe_) probe_.emplace(engine_, server.spec.server_port());
+    if (!probe_) probe_.emplace(engine_, ServingOf(local_.dir(), engine_, server));
     const auto greeting = probe_->Poll();
     if (greeting) probe_.reset();
     if (greeting != Greeting::kServes) return false;

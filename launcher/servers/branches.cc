@@ -17,6 +17,7 @@
 #include "launcher/servers/guard_checks.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/leftovers.h"
+#include "launcher/servers/options/branch_logins.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
@@ -120,6 +121,7 @@ absl::Status DropForReset(Launcher& launcher, const std::string& name, const Bra
       std::ranges::count(launcher.record().clones, name) > 0 || HoldsTables(launcher, name);
   if (is_in_compute) RETURN_IF_ERROR(ForgetClone(launcher, name));
   RETURN_IF_ERROR(CheckNoUserMount(launcher.cluster(), name));
+  if (plan.server) RETURN_IF_ERROR(SaveBranchLogins(launcher, {name, *plan.server}));
   ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
   // The nodes may still count the writer that has just stopped.
   const bool force = is_in_compute || plan.server.has_value();
@@ -132,7 +134,7 @@ absl::Status DropForReset(Launcher& launcher, const std::string& name, const Bra
   return process::AnnounceBacktrack(launcher.dir().backtrack_file());
 }
 
-// `has_new_data` replaces the options of an existing server with the parent's.
+// With `has_new_data`, an existing server inherits from the parent again.
 absl::Status SettleBranchServer(Launcher& launcher, const BranchRequest& request,
                                 bool has_new_data) {
   const std::string& name = request.clone.name();
@@ -271,8 +273,11 @@ absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request) {
   ASSIGN_OR_RETURN(request.own.volume_id, PrepareBranch(launcher, request, plan));
   Branch branch{.was_reset = request.reset && (plan.existing || plan.server),
                 .was_serving = plan.existing && plan.server && !plan.server->stopped};
+  const bool clones = branch.was_reset || !plan.existing;  // --if-missing may finish a reset
+  // A server without a port has never started, and has only what it inherited.
+  if (clones && plan.server && plan.server->port != 0) request.own.options = plan.server->options;
   if (branch.was_reset) RETURN_IF_ERROR(DropForReset(launcher, name, plan, request.own.volume_id));
-  if (branch.was_reset || !plan.existing) {
+  if (clones) {
     const auto made = CloneAfterSettings(launcher, request, plan);
     if (absl::IsAlreadyExists(made.status()) && (request.if_missing || request.reset)) return raced;
     ASSIGN_OR_RETURN(branch.made, made);

@@ -1,15 +1,21 @@
 #include "launcher/servers/diagnosis.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <string_view>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
+#include "launcher/mounts.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/postgres/inspection.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/shards/shard_role.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::launcher {
 namespace {
@@ -44,9 +50,9 @@ std::string PostgresMessage(char type, const std::string& body) {
   return std::string{type, 0, 0, static_cast<char>(size >> 8), static_cast<char>(size)} + body;
 }
 
-ServerCondition DiagnosePostgres(const Engine& engine, const ServerProbe& probe) {
+ServerCondition DiagnosePostgres(const std::string& hello, const ServerProbe& probe) {
   const std::string authentication_ok = PostgresMessage('R', std::string(4, '\0'));
-  std::string response = probe.Exchange(engine.hello);
+  std::string response = probe.Exchange(hello);
   if (response.starts_with(authentication_ok)) {
     response += probe.ExchangeLast(PostgresMessage('Q', std::string(kPostgresDiagnosis) + '\0') +
                                    PostgresMessage('X', ""));
@@ -78,11 +84,13 @@ ServerCondition DiagnoseRedis(const ServerProbe& probe) {
                                                  : ServerCondition::kUnchecked;
 }
 
-void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagnosis& diagnosis) {
+void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::string& recipe_dir,
+                    ServerDiagnosis& diagnosis) {
   const ServerProbe probe(engine, server.spec.server_port());
   const bool is_redis = engine.name == "redis";
   ServerCondition condition = ServerCondition::kUnchecked;
-  if (engine.name == "postgres") condition = DiagnosePostgres(engine, probe);
+  if (engine.name == "postgres")
+    condition = DiagnosePostgres(HelloAsSuperuser(engine, recipe_dir), probe);
   if (engine.name == "mariadb") condition = DiagnoseMariadb(probe, "information_schema");
   if (engine.name == "mysql") condition = DiagnoseMariadb(probe, "performance_schema");
   if (is_redis) condition = DiagnoseRedis(probe);
@@ -95,10 +103,11 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagn
     case ServerCondition::kOk:
       return;
     case ServerCondition::kUnchecked:
-      return diagnosis.unchecked.push_back(
+      return diagnosis.notes.push_back(
           {who + " responds, but was not checked further",
            "it requires a password, rejected the check or did not finish it in time",
-           "try it with your credentials: " + engine.connect(server.spec.port)});
+           "try it with your credentials: " +
+               ConnectAsSuperuser(engine, recipe_dir, server.spec.port)});
     case ServerCondition::kFull:
       return diagnosis.problems.push_back(
           {who + " has too many clients", "it rejects new connections of ordinary users",
@@ -119,6 +128,22 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagn
   }
 }
 
+void AddPostgresFindings(const ClusterDir& dir, const Serving& serving,
+                         ServerDiagnosis& diagnosis) {
+  const Mount mount = DescribeMount(dir, serving.volume);
+  if (mount.state != ProcessState::kUp) return;  // AddServerStatus reports that
+  auto inspection = InspectPostgres(serving, mount.process);
+  if (inspection.wait_for(std::chrono::seconds(5)) != std::future_status::ready) {
+    return diagnosis.notes.push_back({"the archiver, slots and pool of PostgreSQL on volume " +
+                                          serving.volume + " were not checked",
+                                      "its mount did not respond in time",
+                                      control::Command({"status"})});
+  }
+  const control::ServerFindings found = inspection.get();
+  diagnosis.problems.insert(diagnosis.problems.end(), found.problems.begin(), found.problems.end());
+  diagnosis.notes.insert(diagnosis.notes.end(), found.notes.begin(), found.notes.end());
+}
+
 }  // namespace
 
 ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
@@ -126,12 +151,22 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
   for (const std::string& volume : ServerNames(dir)) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
-    const bool is_up = std::ranges::any_of(LoadReports(dir, volume), [&](const auto& report) {
+    const std::vector<SupervisorReport> reports = LoadReports(dir, volume);
+    const bool is_up = std::ranges::any_of(reports, [&](const auto& report) {
       return report.phase == servers::ServerPhase::kServing &&
              report.generation == server->spec.run_generation();
     });
     const Engine* engine = FindEngine(server->spec.engine);
-    if (is_up && engine != nullptr) DiagnoseServer(*engine, *server, diagnosis);
+    if (!is_up || engine == nullptr) continue;
+    const Serving serving = ServingOf(dir, *engine, *server);
+    DiagnoseServer(*engine, *server, serving.recipe_dir, diagnosis);
+    // Without a quorum, a read of its files could not even be interrupted.
+    if (engine->name == "postgres" && std::ranges::all_of(reports, &SupervisorReport::has_storage))
+      AddPostgresFindings(dir, serving, diagnosis);
+    if (!server->spec.shard.exists()) continue;
+    const RunningServer shard{volume, server->spec, absl::StrCat("127.0.0.1:", server->spec.port)};
+    if (const auto demoted = FindDemotedShard(volume, AccessToShard(dir, shard)))
+      diagnosis.problems.push_back(*demoted);
   }
   return diagnosis;
 }

@@ -1,5 +1,5 @@
 // Finds out why a server that responds to probes may still reject clients or commits. It logs in
-// without a password and writes nothing. Supervisors do not use it, because a restart is no remedy.
+// without the user's password and writes nothing. Supervisors do not use it, because a restart is no remedy.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@ namespace hexad::launcher {
 
 struct ServerDiagnosis {
   std::vector<control::Story> problems;
-  std::vector<control::Story> unchecked;
+  std::vector<control::Story> notes;
 };
 
 // Covers the servers that are up. Blocks for a few seconds on each one that does not respond.

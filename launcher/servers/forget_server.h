@@ -7,7 +7,11 @@
 
 namespace hexad::launcher {
 
-// Stops it, and deletes its spec and secrets. ABORTED if another machine has changed the spec.
+// Stops it, and deletes its spec, secrets and logs. ABORTED if another machine has changed the spec.
 absl::Status ForgetServer(Launcher& launcher, const SavedServer& leftover);
+
+// Deletes the logs, temporary files and records that the processes of a dropped volume have left in the
+// cluster's directory, except those of one that still runs. ForgetServer includes this.
+absl::Status RemoveFilesOfVolume(const ClusterDir& dir, const std::string& volume);
 
 }  // namespace hexad::launcher

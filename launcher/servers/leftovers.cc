@@ -193,6 +193,8 @@ absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std:
       std::ranges::count(cleaner.removed().jobs, control::JobKind::kBackup) > 0)
     RETURN_IF_ERROR(ForgetBackupCredentials(launcher.dir(), name));
   RETURN_IF_ERROR(cleaner.RemoveTableBackups());
+  if (cleaner.is_free() && !HasServer(launcher.dir(), name))
+    RETURN_IF_ERROR(RemoveFilesOfVolume(launcher.dir(), name));
   // Last, because a repeated drop finds a group by its first server.
   RETURN_IF_ERROR(cleaner.RemoveServer(is_newer).status());
   return cleaner.removed();

@@ -16,9 +16,13 @@
 #include "control/servers/init_scripts.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/run_program.h"
 #include "launcher/mounts.h"
 #include "launcher/server_status.h"
+#include "launcher/servers/clones/server_home.h"
 #include "launcher/servers/metrics_port.h"
+#include "launcher/servers/users/server_filter.h"
+#include "launcher/users/allowed_users.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
@@ -86,16 +90,20 @@ ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shar
   return place;
 }
 
-absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
+absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server,
+                                             const std::string& task = Serving().task) {
   const auto found = EngineOf(server);
   if (!found.ok()) return found.status();
   const Engine& engine = **found;
+  RETURN_IF_ERROR(CheckServerIsHome(dir, server.volume));
   RETURN_IF_ERROR(CheckInstalled(engine, server.spec.program_dirs));
   auto options =
       SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options);
   if (!options.ok()) return options.status();
   Serving serving = ServingOf(dir, engine, server);
   serving.options = *std::move(options);
+  serving.task = task;
+  if (task != Serving().task) serving.users_dir.clear();  // it opens no port
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
   serving.init_scripts = scripts.All();
@@ -158,6 +166,7 @@ absl::Status PrepareServerDirectories(const Serving& serving) {
   if (!error) fs::create_directories(serving.temporary, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + serving.temporary);
   if (serving.user.empty()) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureServerAccount(serving.user));
   for (const char* folder : {kServerFolder, kServerTemporary}) {
     fs::create_directories(folder, error);
     for (const fs::path& made : {fs::path(folder).parent_path(), fs::path(folder)}) {
@@ -171,11 +180,13 @@ absl::Status PrepareServerDirectories(const Serving& serving) {
 Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server) {
   Serving serving;
   serving.volume = server.volume;
-  serving.user = ServerUser(engine);
+  serving.user = LocalServerUser(engine);
+  serving.users_dir = UsersDir(dir.folder());
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
   serving.port = server.spec.server_port();
   if (server.spec.endpoint.exists()) serving.replicas = server.spec.endpoint.replicas;
+  if (server.spec.endpoint.exists()) serving.public_port = server.spec.port;
   serving.has_pool = server.spec.endpoint.pool;
   serving.program_dirs = server.spec.program_dirs;
   serving.upgrade_version = server.spec.upgrade.version;
@@ -201,7 +212,10 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
   if (absl::Status saved = SaveServerRun(dir, volume, run); !saved.ok()) return saved;
   const auto command = MountCommand(local, *spec);
   if (!command.ok()) return command.status();
-  auto mount = Spawn({*command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder()});
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+  ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(ServingOf(dir, *engine, server)));
+  auto mount = Spawn(
+      {*command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder(), filter.After()});
   if (!mount.ok()) return mount;
   mount->writes_to = volume;
   if (absl::Status kept = dir.Remember(volume, *mount); !kept.ok()) {
@@ -209,6 +223,25 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
     return kept;
   }
   return mount;
+}
+
+absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
+                           const std::string& task) {
+  ASSIGN_OR_RETURN(MountSpec spec, PrepareServerMount(local.dir(), server, task));
+  spec.lease = false;
+  spec.force = true;  // the nodes may still count a server that was killed
+  spec.use_reserve = true;
+  spec.log_level = "warn";
+  RETURN_IF_ERROR(CheckMayMount(local, spec));
+  ASSIGN_OR_RETURN(auto command, MountCommand(local, spec));
+  command.insert(command.begin(), {"/usr/bin/env", UsersDirSetting(local.dir().folder())});
+  const ProgramResult result = RunProgram(command);
+  if (result.ok) return absl::OkStatus();
+  const Engine& engine = *FindEngine(spec.serves);
+  RETURN_IF_ERROR(RecipeRefusal(engine, ServingOf(local.dir(), engine, server)));
+  return control::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {"its recipe failed", result.text.substr(result.text.rfind('\n') + 1), ""});
 }
 
 ServerProcess::ServerProcess(const Engine& engine, Serving serving, MountFiles files,
@@ -336,6 +369,7 @@ servers::ServerHealth ServerProcess::CheckHealth(bool has_served) {
   const bool has_logged = std::exchange(log_bytes_, log_bytes) != log_bytes;
   PollProbe(has_served, log_bytes);
   if (health_ == servers::ServerHealth::kServing) NoteEpoch();
+  if (health_ == servers::ServerHealth::kServing) wal_watch_.Step();
   const bool progresses = !has_served && has_logged && health_ != servers::ServerHealth::kServing;
   return progresses ? servers::ServerHealth::kRecovering : health_;
 }

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/postgres/wal_watch.h"
 #include "quorum/base/types.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/knock_times.h"
@@ -23,9 +24,10 @@ namespace hexad::launcher {
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs);
 absl::Status CheckServerPortFree(const SavedServer& server);
-// Empty unless this process is root.
+// On hosts; see also LocalServerUser. Empty unless this process is root.
 std::string ServerUser(const Engine& engine);
-// Empties the server's temporary directory, and creates the mount points that root's servers use.
+// Empties the server's temporary directory, and creates the account and the mount points that
+// root's servers use.
 absl::Status PrepareServerDirectories(const Serving& serving);
 // Without the options.
 Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server);
@@ -33,6 +35,11 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
 // Returns the mount, without waiting for it. REQUIRES: the start lock, and the volume is not mounted.
 absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
                                             const std::string& candidate);
+
+// Mounts the volume, fencing any writer, and runs this Serving::task to its end.
+// REQUIRES: the server is stopped.
+absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
+                           const std::string& task);
 
 struct MountFiles {
   std::string log;
@@ -81,6 +88,7 @@ class ServerProcess {
   const ProcessIdentity mount_;
   const std::string log_;
   const std::string epoch_file_;
+  WalWatch wal_watch_{mount_, serving_.recipe_dir, log_};
   std::optional<EpochId> epoch_;
   std::string namespace_;
   std::ifstream namespace_pin_;  // keeps the kernel from reusing that name

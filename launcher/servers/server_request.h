@@ -55,6 +55,7 @@ struct RunningServer {
   std::string summary = {};  // "PostgreSQL serves on h1; h2 and h3 stand by"
   std::string password_file = {};
   std::string connect_readers = {};
+  std::string url = {};  // locally too
 };
 
 struct BacktrackResult {

@@ -3,7 +3,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "launcher/servers/clones/copied_directory.h"
+#include "launcher/servers/clones/server_home.h"
 #include "launcher/servers/server_process.h"
+#include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
 
@@ -22,6 +25,24 @@ absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
   if (*written == server.spec) return absl::OkStatus();
   server.spec = *written;
   return SaveServer(local.dir(), server);
+}
+
+absl::StatusOr<SavedServer> SyncWithRegister(LocalCluster& local, const std::string& volume) {
+  auto copy = LoadServer(local.dir(), volume);
+  const auto registered = control::ServerRegister(local.cluster(), volume).Read();
+  if (registered.ok() && (!copy.ok() || registered->generation > copy->spec.generation)) {
+    SavedServer server{.volume = volume, .spec = *registered};
+    if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+    return server;
+  }
+  if (absl::IsNotFound(copy.status())) return registered.status();
+  const bool is_outdated =
+      copy.ok() &&
+      (registered.ok() ? *registered != copy->spec : !absl::IsUnavailable(registered.status()));
+  if (is_outdated) {
+    if (absl::Status published = PublishServer(local, *copy); !published.ok()) return published;
+  }
+  return copy;
 }
 
 }  // namespace
@@ -46,26 +67,16 @@ absl::Status MigrateServers(LocalCluster& local) {
 
 absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& volume) {
   if (absl::Status migrated = MigrateServers(local); !migrated.ok()) return migrated;
-  auto copy = LoadServer(local.dir(), volume);
-  const auto registered = control::ServerRegister(local.cluster(), volume).Read();
-  if (registered.ok() && (!copy.ok() || registered->generation > copy->spec.generation)) {
-    SavedServer server{.volume = volume, .spec = *registered};
-    if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
-    return server;
-  }
-  if (absl::IsNotFound(copy.status())) return registered.status();
-  const bool is_outdated =
-      copy.ok() &&
-      (registered.ok() ? *registered != copy->spec : !absl::IsUnavailable(registered.status()));
-  if (is_outdated) {
-    if (absl::Status published = PublishServer(local, *copy); !published.ok()) return published;
-  }
-  return copy;
+  ASSIGN_OR_RETURN(SavedServer server, SyncWithRegister(local, volume));
+  RETURN_IF_ERROR(
+      LeaveOriginalDirectory(local, server, [&] { return CommitServer(local, server); }));
+  return server;
 }
 
 absl::Status CommitServer(const LocalCluster& local, SavedServer& server) {
   ++server.spec.generation;
   if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+  RETURN_IF_ERROR(RecordServerHome(local.dir(), server.volume));
   endpoint::QueryEndpoint(local.dir().folder(),
                           server.volume);  // if it runs, it applies the spec now
   return PublishServer(local, server);

@@ -16,6 +16,7 @@
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/options/local_options.h"
 #include "launcher/servers/pool/pool.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_ports.h"
@@ -27,6 +28,7 @@
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::launcher {
 namespace {
@@ -152,9 +154,17 @@ absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerReque
   ASSIGN_OR_RETURN(const compute::VolumeEntry entry, (*cluster)->Find(volume));
   RETURN_IF_ERROR(BindServer(entry, before->spec, after->spec));
   const bool differs = after->spec != before->spec;
-  if (RepeatsOverriddenOption(launcher.dir(), *before, request)) {
-    done = CommitRepeatedOptions(launcher, *after, request.options.set);
-  } else if (request.restart || IsBackingOff(launcher.dir(), volume)) {
+  const bool repeats = RepeatsOverriddenOption(launcher.dir(), *before, request);
+  const bool restarts = request.restart || IsBackingOff(launcher.dir(), volume);
+  if (repeats || after->spec.options != before->spec.options) {
+    const std::vector<std::string> repeated =
+        repeats ? request.options.set : std::vector<std::string>();
+    ASSIGN_OR_RETURN(const bool is_committed,
+                     TryLocalOptions(launcher, before->spec, *after, {repeated, restarts}));
+    if (!is_committed)
+      done = repeats ? CommitRepeatedOptions(launcher, *after, repeated)
+                     : CommitServer(launcher, *after);
+  } else if (restarts) {
     done = CommitServer(launcher, *after);
   } else if (differs) {
     SkipRestartIfPossible(before->spec, after->spec);
@@ -261,10 +271,15 @@ absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& req
     RETURN_IF_ERROR(AwaitChangedReplicas(launcher, *change));
     const SavedServer& server = change->after;
     const Engine& engine = *FindEngine(request.engine);
-    const bool imported = ServesImportedData(ServingOf(launcher.dir(), engine, server).recipe_dir);
-    return RunningServer{server.volume, server.spec, server.address(),
-                         engine.connect(server.spec.port) + (imported ? engine.password_flag : ""),
-                         imported};
+    const std::string recipe_dir = ServingOf(launcher.dir(), engine, server).recipe_dir;
+    const bool imported = ServesImportedData(recipe_dir);
+    return RunningServer{.volume = server.volume,
+                         .spec = server.spec,
+                         .address = server.address(),
+                         .connect = ConnectAsSuperuser(engine, recipe_dir, server.spec.port) +
+                                    (imported ? engine.password_flag : ""),
+                         .is_imported = imported,
+                         .url = UrlAsSuperuser(engine, recipe_dir, server.spec.port)};
   }
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&

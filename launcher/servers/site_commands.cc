@@ -8,10 +8,12 @@
 #include "control/volume_policy.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/leftovers.h"
+#include "launcher/servers/options/branch_logins.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
+#include "servers/engines/saved_options.h"
 #include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
@@ -101,10 +103,15 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
   // With the parent's references, the clone refuses to start instead of dropping a password.
   const auto options =
       SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
-  if (options.ok()) server.spec.options = engine->OptionsOfClone(*options);
+  const auto with_own = [&](const std::vector<std::string>& inherited) {
+    if (!own.options) return inherited;
+    return OptionsAfterReset(*engine, {*own.options, HasSavedLoginRules(launcher, clone)},
+                             inherited);
+  };
+  server.spec.options = with_own(options.ok() ? engine->OptionsOfClone(*options) : known->options);
   const auto warnings = SaveServerWithScripts(launcher, server, all);
   if (!warnings.ok()) {
-    server.spec.options = known->options;
+    server.spec.options = with_own(known->options);
     RETURN_IF_ERROR(SaveServerWithScripts(launcher, server, all).status());
     return warnings.status();
   }

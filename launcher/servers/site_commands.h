@@ -2,6 +2,7 @@
 // (hosts/commands.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,8 @@ struct OwnSettings {
   control::ShardSpec shard = {};
   compute::VolumeId volume_id = {};     // default: that of the volume which has the name
   compute::VolumeId cloning_from = {};  // as in ServerSpec
+  // From before its reset, as they were saved.
+  std::optional<std::vector<std::string>> options = {};
 };
 // Gives a new clone a stopped server with its parent's options, which may require a password.
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,

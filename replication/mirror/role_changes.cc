@@ -109,7 +109,7 @@ absl::StatusOr<MirrorStarted> TakeOver(Site& local, const Manifest& seen, const 
 
 // False: since it was inspected, one of the two has changed.
 absl::StatusOr<bool> HandOver(Site& local, const Manifest& mirror, Site& remote,
-                              const Manifest& demoted) {
+                              const Manifest& demoted, const SwitchOptions& options) {
   const auto old = OpenAsSeen(remote, demoted);
   if (!old.ok()) return old.status();
   const auto replayer = Replayer::Open(local, mirror, {});
@@ -118,6 +118,11 @@ absl::StatusOr<bool> HandOver(Site& local, const Manifest& mirror, Site& remote,
   const auto step = NextSwitchStep((*replayer)->manifest(), theirs);
   if (!step.ok()) return step.status();
   if (*step != SwitchStep::kHandOver || !(*replayer)->position().has_value()) return false;
+  const auto forks = options.needs_fork(**old);
+  if (!forks.ok()) return forks.status();
+  if (*forks) {
+    if (absl::Status status = (*replayer)->MarkFork(); !status.ok()) return status;
+  }
   if (absl::Status status = (*replayer)->Publish(); !status.ok()) return status;
   const auto position = (*replayer)->OwnPosition();
   if (!position.ok()) return position.status();
@@ -200,7 +205,7 @@ absl::Status Switch(Site& local, Site& primary, const std::string& volume,
       deadline = local.port().Now() + options.timeout;
       has_opened_old = true;
     } else if (*step == SwitchStep::kHandOver) {
-      const auto done = HandOver(local, *mirror, primary, *old);
+      const auto done = HandOver(local, *mirror, primary, *old, options);
       if (!done.ok() || *done) return done.status();
     } else if (!old->replication.is_primary() && !std::exchange(has_opened_old, true)) {
       // After an interrupted demotion, only a recovery tells the mirror that its commit is durable.

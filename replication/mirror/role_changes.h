@@ -28,6 +28,10 @@ struct SwitchOptions {
   Duration timeout = Duration::Seconds(60);  // for each wait for the mirror
   // Called before the primary is fenced, to wait for a small lag and to stop its server.
   std::function<absl::Status()> before_demotion = [] { return absl::OkStatus(); };
+  // Asked of the demoted volume. If true, the new primary begins with a fork, as after a promotion.
+  std::function<absl::StatusOr<bool>(compute::Volume&)> needs_fork = [](compute::Volume&) {
+    return false;
+  };
 };
 // Makes the local mirror the primary, and the primary its mirror. It loses no acknowledged commit.
 // RunMirror must be running. OK if the local volume is the primary already. DEADLINE_EXCEEDED if the

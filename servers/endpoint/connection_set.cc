@@ -11,7 +11,8 @@
 
 #include "process/socket_handover.h"
 #include "quorum/base/check.h"
-#include "servers/endpoint/outbound_connections.h"
+#include "servers/endpoint/other_users.h"
+#include "servers/endpoint/server_sockets.h"
 
 namespace hexad::endpoint {
 namespace {
@@ -104,6 +105,7 @@ void ConnectionSet::Accept(Route route, Instant now) {
       router_.NoteRefused();
       continue;
     }
+    if (RefuseOtherUser(socket, options_)) continue;
     const ClientId id = ++last_client_;
     if (!MutableRouter().Arrive(id, route, poller_.waiting < poller_.max_waiting, now)) continue;
     ++poller_.waiting;
@@ -168,6 +170,8 @@ void ConnectionSet::Forward(ClientId id, Client& client, Instant now) {
 
 void ConnectionSet::DropBackendSocket(Client& client) {
   client.back.reset();
+  // It waits again, so an earlier hang-up counts now. A socket that cannot be watched is shut down.
+  if (!client.front->Watch(EPOLLRDHUP)) shutdown(client.front->socket().fd(), SHUT_RDWR);
   const auto target = backends_.find(client.index);
   if (target == backends_.end() || target->second.current != client.address) return;
   target->second.current = (client.address + 1) % target->second.addresses.size();
@@ -218,14 +222,10 @@ void ConnectionSet::Execute(const Router::Effect& effect, Instant now) {
   }
 }
 
-// A client that sent a request and then half-closed may still want the response. PostgreSQL's
-// protocol has no such request, so there it has given up.
+// A close looks like a half-close. So a client that hangs up is served only if a backend is being
+// connected already. Otherwise its request could run long after it has given up.
 void ConnectionSet::HandleHangUp(ClientId id, Client& client, uint32_t events) {
-  char byte = 0;
-  const bool is_served = client.back.has_value();
-  const bool has_request = options_.serves_half_closed && !options_.is_postgres &&
-                           recv(client.front->socket().fd(), &byte, 1, MSG_PEEK) > 0;
-  if ((events & kBroken) != 0 || !(is_served || has_request) || !client.front->Watch(0)) Close(id);
+  if ((events & kBroken) != 0 || !client.back || !client.front->Watch(0)) Close(id);
 }
 
 // Only the backend that has the session knows its key. The others ignore the request.
@@ -296,7 +296,8 @@ bool ConnectionSet::WriterFollowsAnother() {
   constexpr int kIdlePeriodsToWait = 5;
   const auto writer = backends_.find(kWriterIndex);
   const bool follows = writer != backends_.end() && writer->second.backend.pids.size() > 1 &&
-                       HasOutboundConnection(writer->second.backend.pids[1]);
+                       std::ranges::count(ReadTcpSockets(writer->second.backend.pids[1]),
+                                          ServerSocket::Kind::kOutbound, &ServerSocket::kind) > 0;
   pauses_to_skip_ = follows ? kIdlePeriodsToWait : std::max(pauses_to_skip_ - 1, 0);
   return pauses_to_skip_ > 0;
 }

@@ -36,7 +36,7 @@ struct Backend {
 };
 
 struct EndpointOptions {
-  // Cancel requests to the reader address go to all backends, and a client that half-closes has left.
+  // Cancel requests to the reader address go to all backends.
   bool is_postgres = false;
   bool is_paused = false;  // at first
   // Runs after connecting to a backend and before any byte passes. False closes the client. It may
@@ -49,8 +49,6 @@ struct EndpointOptions {
   // Asked before bytes pass in either direction. False closes that session. It must not block or call
   // the Endpoint.
   std::function<bool()> may_pass = {};
-  // If false, the request of a client that hangs up while it waits is never delivered.
-  bool serves_half_closed = true;
   // A backend that accepts it gets the client's socket (process/socket_handover.h). Not with `may_pass`.
   bool hands_over = false;
 };

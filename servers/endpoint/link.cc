@@ -18,7 +18,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointReport::Problem, what, why, next)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(EndpointReport, is_known, generation, activity,
                                                 writer_generation, replicas, clients, waiting,
                                                 draining, held, waited, aborted, is_pooling,
-                                                is_listening, problem, metrics)
+                                                is_listening, problem, metrics, objection)
 
 namespace {
 

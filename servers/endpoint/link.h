@@ -55,6 +55,7 @@ struct EndpointReport {
   bool is_listening = false;
   Problem problem = {};      // why it cannot listen, wake or pause
   std::string metrics = {};  // HOST:PORT
+  Problem objection = {};    // why the server stayed awake when it was last idle
 };
 
 std::string EncodeEndpointRequest(const EndpointRequest& request);

@@ -91,11 +91,14 @@ std::vector<Setting> MariadbCloneSettings() {
           {"init-rpl-role", "MASTER", "a replica's recovery truncates its binary log"},
           {"socket", "", "the parent's address"},
           {"extra-port", "0", "the parent's address"},
+          {"handlersocket-port", "", "the parent's address"},
+          {"handlersocket-port-wr", "", "the parent's address"},
           {"log-error", "", "the parent's files"},
           {"general-log-file", "general.log", "the parent's files"},
           {"slow-query-log-file", "slow.log", "the parent's files"},
           {"log-slow-query-file", "slow.log", "the parent's files"},
-          {"server-audit-file-path", "server_audit.log", "the parent's files"}};
+          {"server-audit-file-path", "server_audit.log", "the parent's files"},
+          {"sql-error-log-filename", "sql_errors.log", "the parent's files"}};
 }
 
 // The server begins: protocol 10 and its version, or an error.
@@ -140,12 +143,11 @@ Engine Mariadb() {
                    {"innodb-flush-log-at-trx-commit", "1", "acknowledged commits are durable"},
                    {"sync-binlog", "1", "recovery rolls back commits that the binary log lacks"},
                    {"sync-relay-log-info", "1", "a replica's position survives a crash"},
-                   {"flush", "ON", "acknowledged MyISAM writes are durable"},
                    {"symbolic-links", "OFF", "DATA DIRECTORY would put tables outside the volume"},
                    {"character-set-server", "utf8mb4", "as in Debian's configuration"}},
       .line = MariadbLine,
       .parse = ParseMariadbOptions,
-      .script = absl::StrCat(kMysqlFamilyScript, kMariadbScript),
+      .script = absl::StrCat(kMysqlFamilyScript, kMysqlMaskScript, kMariadbScript),
       .hello = "",
       .understand = UnderstandMariadb,
       .connect =

@@ -37,9 +37,9 @@ Engine Mysql() {
       {"innodb-doublewrite", "OFF", "page writes are atomic on a volume"},
       {"innodb-flush-method", "O_DIRECT",
        "each page is one write, and is cached only in the buffer pool"},
-      {"flush", "ON", "acknowledged MyISAM writes are durable"},
+      {"character-set-server", "utf8mb4", "the default depends on the build"},
       {"relay-log", "relay", "the default name changes with the host"}};
-  engine.script = absl::StrCat(kMysqlFamilyScript, kMysqlScript);
+  engine.script = absl::StrCat(kMysqlFamilyScript, kMysqlMaskScript, kMysqlScript);
   engine.connect = [](int port) {
     return absl::StrCat("mysql -h 127.0.0.1 -P ", port, " -u root");
   };
@@ -49,9 +49,13 @@ Engine Mysql() {
     return command;
   };
   engine.in_a_clone = {{"rpl-semi-sync-source-enabled", "OFF", "the parent's replicas"},
+                       {"rpl-semi-sync-master-enabled", "OFF", "the parent's replicas"},
                        {"group-replication-start-on-boot", "OFF", "the parent's group"},
                        {"socket", "", "the parent's address"},
                        {"mysqlx", "OFF", "the parent's address"},
+                       {"admin-address", "", "the parent's address"},
+                       {"admin-port", "33062", "the parent's address"},
+                       {"audit-log-file", "audit.log", "the parent's files"},
                        {"log-error", "", "the parent's files"},
                        {"general-log-file", "general.log", "the parent's files"},
                        {"slow-query-log-file", "slow.log", "the parent's files"}};

@@ -14,6 +14,7 @@
 #include "servers/engines/engine.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::launcher {
 namespace {
@@ -134,15 +135,9 @@ std::vector<Setting> PostgresCloneSettings() {
           {"synchronous_standby_names", "", "the parent's standbys"},
           {"synchronized_standby_slots", "", "the parent's standbys"},
           {"promote_trigger_file", "", "the parent's files"},
-          {"external_pid_file", "", "the parent's files"},
+          {"external_pid_file", "external.pid", "the parent's files"},
           {"log_directory", "log", "the parent's files"},
           {"stats_temp_directory", "pg_stat_tmp", "the parent's files"}};
-}
-
-// A client that asks for protocol 3.0 as postgres: answered by 'R' once the server takes logins.
-std::string HelloPostgres() {
-  const std::string words("\0\3\0\0user\0postgres\0database\0postgres\0\0", 37);
-  return std::string("\0\0\0", 3) + static_cast<char>(words.size() + 4) + words;
 }
 
 Greeting UnderstandPostgres(std::string_view answer) {
@@ -198,8 +193,9 @@ Engine Postgres() {
       .line = PostgresLine,
       .parse = ParsePostgresOptions,
       .stop_signal = SIGINT,  // fast: clients are disconnected, not waited for
-      .script = absl::StrCat(kPostgresScript, kPostgresMaintenanceScript, kPostgresReplicaScript),
-      .hello = HelloPostgres(),
+      .script = absl::StrCat(kPostgresScript, kPostgresCloneScript, kPostgresMaintenanceScript,
+                             kPostgresReplicaScript, kPostgresWalScript, kPostgresIdentityScript),
+      .hello = HelloPostgres("postgres"),
       .understand = UnderstandPostgres,
       .connect =
           [](int port) {

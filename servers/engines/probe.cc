@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "process/sockets.h"
 #include "servers/engines/access_dir.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::launcher {
 namespace {
@@ -35,6 +36,7 @@ ServerProbe::ServerProbe(const Engine& engine, int port)
 
 ServerProbe::ServerProbe(const Engine& engine, const Serving& serving)
     : engine_(engine),
+      hello_(HelloAsSuperuser(engine, serving.recipe_dir)),
       socket_(serving.secrets_dir.empty()
                   ? process::ConnectTcp(process::LoopbackAddress(serving.port))
                   : ConnectToPrivateSocket(AccessDir(serving.recipe_dir, serving.user))) {

@@ -89,6 +89,7 @@ std::vector<Setting> RedisCloneSettings() {
           {"replica-announce-ip", "", "the parent's address"},
           {"replica-announce-port", "0", "the parent's address"},
           {"tls-port", "0", "the parent's address"},
+          {"rdma-port", "0", "the parent's address"},
           {"unixsocket", "", "the parent's address"},
           {"cluster-enabled", "no", "the parent's Redis Cluster"},
           {"cluster-port", "0", "the parent's Redis Cluster"},
@@ -136,7 +137,8 @@ Engine Redis() {
                    {"save", "", "the append-only file makes snapshots redundant"}},
       .line = RedisLine,
       .parse = ParseRedisOptions,
-      .script = absl::StrCat(kRedisScript, kRedisReplicaScript, kRedisShardScript),
+      .script =
+          absl::StrCat(kRedisScript, kRedisReplicaScript, kRedisRoleScript, kRedisShardScript),
       .hello = "PING\r\n",
       .understand = UnderstandRedis,
       .connect = [](int port) { return absl::StrCat("redis-cli -p ", port); },

@@ -41,7 +41,14 @@ std::optional<SecretReference> ParseSecretReference(const std::string& word) {
   return SecretReference{.id = parts[1], .name = parts[2]};
 }
 
-// Errs towards secrecy: commands, URLs and the settings of extensions can all embed credentials.
+absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
+  const process::UniqueFd fd(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const int error = fd.is_open() && fsync(fd.get()) == 0 ? 0 : errno;
+  return absl::ErrnoToStatus(error, absl::StrCat("cannot sync ", directory.string()));
+}
+
+}  // namespace
+
 bool MayContainPassword(const ServerOption& option) {
   const std::string text = absl::AsciiStrToLower(absl::StrJoin(option.words, " "));
   for (const char* hint : {"pass", "pwd", "auth", "secret", "token", "key", "user", "conninfo",
@@ -50,14 +57,6 @@ bool MayContainPassword(const ServerOption& option) {
   }
   return absl::StrContains(option.name, '.');
 }
-
-absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
-  const process::UniqueFd fd(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const int error = fd.is_open() && fsync(fd.get()) == 0 ? 0 : errno;
-  return absl::ErrnoToStatus(error, absl::StrCat("cannot sync ", directory.string()));
-}
-
-}  // namespace
 
 std::optional<std::string> ConcealedOptionName(const std::string& word) {
   const auto reference = ParseSecretReference(word);

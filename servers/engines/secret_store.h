@@ -21,6 +21,9 @@ std::optional<std::string> ConcealedOptionName(const std::string& word);
 // Removes the words that stand for options, and returns them.
 std::vector<std::string> TakeReferences(std::vector<std::string>& words);
 
+// Errs towards secrecy: commands, URLs and the settings of extensions can all embed credentials.
+bool MayContainPassword(const ServerOption& option);
+
 class SecretStore {
  public:
   // The files are in DIRECTORY/VOLUME/, which is created when needed.

@@ -17,6 +17,7 @@
 #include "servers/engines/access_dir.h"
 #include "servers/engines/bus_credentials.h"
 #include "servers/engines/password_hash.h"
+#include "servers/engines/pause_login.h"
 #include "servers/engines/pool_access.h"
 #include "servers/engines/scripts.h"
 #include "servers/engines/server_options.h"
@@ -67,6 +68,9 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("upgrade_lsn", absl::StrCat(serving.upgrade_lsn));
   assign("volume", serving.volume);
   assign("user", serving.user);
+  // The servers of other tasks listen only on a socket in a private directory.
+  const bool is_filtered = !serving.users_dir.empty() && serving.task == "serve";
+  assign("user_filter", is_filtered ? "/proc/self/fd/3" : "");
   assign("temporary", serving.temporary);
   assign("recipe_dir", serving.recipe_dir);
   assign("port", absl::StrCat(serving.port));
@@ -74,6 +78,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("cluster_flag", control::Command({}).substr(std::string_view("hexad").size()));
   assign("defaults", defaults);
   assign("options", options);
+  assign("task", serving.task);
   assign("clone_names", clone_names);
   assign("clone_settings", clone_settings);
   assign("replicas", serving.replicas ? absl::StrCat(*serving.replicas) : "");
@@ -129,6 +134,13 @@ absl::StatusOr<std::string> StoreInitScripts(const Serving& serving) {
   return absl::StrCat("init_scripts='", absl::StrJoin(names, " "), "'\n");
 }
 
+std::string OptionsAndLoginsScript(const Engine& engine) {
+  const std::string common = absl::StrCat(kOptionsScript, kLoginsScript);
+  if (engine.name == "postgres") return common + kPostgresOptionsScript + kPostgresLoginsScript;
+  if (engine.name == "redis") return common + kRedisOptionsScript + kRedisLoginsScript;
+  return common + kMysqlFamilyOptionsScript + kMysqlFamilyLoginsScript;
+}
+
 absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
@@ -160,11 +172,13 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   const auto pool =
       serving.has_pool ? PoolScript(serving.recipe_dir, serving.secrets_dir) : NoPoolScript();
   if (!pool.ok()) return pool.status();
+  ASSIGN_OR_RETURN(const std::string endpoint, EndpointScript(engine, serving));
   ASSIGN_OR_RETURN(const std::string init_scripts, StoreInitScripts(serving));
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
   script << ScriptVariables(engine, serving, options) << init_scripts << *access << *pool
-         << kLibraryScript << kMaintenanceScript << engine.script << "\n"
+         << endpoint << kUserFilterScript << kLibraryScript << kMaintenanceScript
+         << OptionsAndLoginsScript(engine) << engine.script << "\n"
          << kStepsScript;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));

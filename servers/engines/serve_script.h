@@ -14,6 +14,7 @@
 //   run_sql_file FILE   for each of Serving::init_scripts that has not run on this data
 //   serve               always: ends with `become`
 //
+// scripts/options.sh and scripts/logins.sh list further functions.
 // library.sh's find_version also calls default_programs and read_version.
 // With Serving::replica it calls only serve_replica (scripts/*_replica.sh).
 //
@@ -80,6 +81,11 @@ struct Serving {
   uint64_t upgrade_lsn = 0;
   std::vector<std::string> init_scripts = {};  // SQL that must have run on the data, in this order
   ShardPlace shard = {};
+  // Or "check" or "reload" (scripts/options.sh), or "save-logins" (scripts/logins.sh).
+  std::string task = "serve";
+  int public_port = 0;  // of a local primary that has an endpoint
+  // Of a local cluster. The task "serve" then inherits a ServerFilter as descriptors 3 to 6.
+  std::string users_dir = {};
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

@@ -19,12 +19,16 @@ constexpr uint64_t kWalPageBytes = 8192;
 
 // The access rules and the settings, which a standby reads only from its base. The second differs between
 // starts of the primary only without fsync, when a crash can lose WAL that the standby has replayed.
+// A standby has the limits that the primary runs with. full_page_writes has no effect on it, and a base
+// backup changes that.
 constexpr char kSettingsDigestSql[] = R"sql(select encode(sha256(
   pg_read_binary_file(current_setting('hba_file'), 0, 1e7::int, true) ||
   coalesce(pg_read_binary_file(current_setting('ident_file'), 0, 1e7::int, true), '')), 'hex'),
   encode(sha256(textsend(coalesce(string_agg(name || '=' || setting, ',' order by seqno), ''))), 'hex') ||
+  array(select current_setting('max_' || kind) from unnest(array['connections', 'worker_processes',
+        'wal_senders', 'prepared_transactions', 'locks_per_transaction']) kind)::text ||
   case when current_setting('fsync') = 'off' then pg_postmaster_start_time()::text else '' end
-from pg_file_settings)sql";
+from pg_file_settings where name is distinct from 'full_page_writes')sql";
 
 // PostgreSQL prints these numbers itself, and 0 is no position.
 uint64_t PostgresNumber(const std::string& text) {

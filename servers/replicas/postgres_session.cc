@@ -52,7 +52,7 @@ absl::Status PostgresSession::Connect() {
        {"port", port.c_str()},
        {"user", server_.user.empty() ? "postgres" : server_.user.c_str()},
        {"password", server_.password.c_str()},
-       {"dbname", "postgres"},
+       {"dbname", server_.database.c_str()},
        {"replication", kind_ == Kind::kReplication ? "true" : "false"},
        {"application_name", "hexad-supervisor"},
        {"options", kPostgresSessionOptions},

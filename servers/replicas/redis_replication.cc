@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
+#include "servers/engines/pause_login.h"
 #include "servers/replicas/redis_session.h"
 #include "servers/replicas/replication.h"
 
@@ -58,8 +59,8 @@ class RedisReplication final : public Replication {
                   .authority = login_.authority}) {}
 
   absl::StatusOr<std::optional<ReplicaSource>> Prepare() override {
-    auto users = primary_.Call({"ACL", "LIST"});
-    if (!users.ok()) return Explain(users.status());
+    auto users = ListUsers();
+    if (!users.ok()) return users.status();
     users_ = *std::move(users);
     const Engine& engine = *FindEngine("redis");
     std::string lines = RedisReplicaOptions(options_.server_options);
@@ -86,8 +87,8 @@ class RedisReplication final : public Replication {
     const auto position = RedisPosition(*info);
     if (!position.ok()) return position.status();
     history_ = position->history;
-    const auto users = primary_.Call({"ACL", "LIST"});
-    if (!users.ok()) return Explain(users.status());
+    const auto users = ListUsers();
+    if (!users.ok()) return users.status();
     return PrimaryState{.position = *position,
                         .defect = *users == users_ ? RunDefect::kNone : RunDefect::kAccessChanged};
   }
@@ -113,6 +114,15 @@ class RedisReplication final : public Replication {
   absl::Status Release() override { return absl::OkStatus(); }
 
  private:
+  // A replica needs no pause account, whose commands Redis 7.0 lists in another order after each start.
+  absl::StatusOr<RedisSession::Lines> ListUsers() {
+    auto users = primary_.Call({"ACL", "LIST"});
+    if (!users.ok()) return Explain(users.status());
+    const std::string own = absl::StrCat("user ", kPauseAccount, " ");
+    std::erase_if(*users, [&](const std::string& user) { return user.starts_with(own); });
+    return users;
+  }
+
   absl::Status Explain(const absl::Status& status) const {
     if (!absl::IsUnauthenticated(status)) return status;
     return control::Failed(absl::StatusCode::kFailedPrecondition,

@@ -25,6 +25,8 @@ struct PrimaryAccess {
   std::string password = {};
   std::string login_help = {};  // what to do if the primary rejects that login
   std::string authority = {};   // the path of ca.crt, if the server requires TLS
+
+  std::string database = "postgres";  // of a PostgresSession
 };
 
 struct ReplicationOptions {

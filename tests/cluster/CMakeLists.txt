@@ -138,7 +138,8 @@ set(slow_tests
     servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test
     servers.replicas_test servers.sql_replicas_test servers.standbys_test servers.supervisor_test
     servers.host_clones_test servers.host_replicas_test servers.takeovers_test servers.zone_away_test
-    servers.host_features_test servers.major_upgrades_test)
+    servers.host_features_test servers.major_upgrades_test servers.mysql_test servers.pausing_sites_test
+    servers.host_options_test servers.mysql_options_test)
 list(TRANSFORM slow_tests PREPEND cluster.)
 hexad_run_in(slow ${slow_tests})
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)

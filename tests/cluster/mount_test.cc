@@ -214,22 +214,22 @@ TEST_F(MountTest, SaysThatThereIsNoFuse) {
 }
 
 // The machine decides whether a user may mount. If not, the user is told what is missing.
+// The nodes admit the user daemon as the owner of the cluster's directory.
 TEST_F(MountTest, RunsWithoutRootOrSaysWhatIsMissing) {
-  const auto as_nobody = [](std::vector<std::string> words) {
-    words.insert(words.begin(),
-                 {"/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"});
+  const auto as_daemon = [](std::vector<std::string> words) {
+    words.insert(words.begin(), {"/usr/bin/setpriv", "--reuid=1", "--regid=1", "--clear-groups"});
     return RunProgram(words);
   };
-  if (as_nobody({BinDir() + "/hexad", "--version"}).exit_code != 0) {
-    GTEST_SKIP() << "the user nobody cannot run the programs where they are";
+  if (as_daemon({BinDir() + "/hexad", "--version"}).exit_code != 0) {
+    GTEST_SKIP() << "the user daemon cannot run the programs where they are";
   }
   const std::string folder = cluster->folder().cluster();
   fs::permissions(cluster->folder().root(), fs::perms(0755));
   fs::create_directories(folder + "/mounts");
-  for (const char* part : {"/cluster.json", "/lock", "/pids", "/mounts"}) {
-    ASSERT_EQ(chown((folder + part).c_str(), 65534, 65534), 0) << part;
+  for (const char* part : {"", "/cluster.json", "/lock", "/pids", "/mounts", "/users/refusals"}) {
+    ASSERT_EQ(chown((folder + part).c_str(), 1, 1), 0) << part;
   }
-  const Outcome ran = as_nobody({BinDir() + "/hexad", "--dir", folder, "run", "user", "--", "sh",
+  const Outcome ran = as_daemon({BinDir() + "/hexad", "--dir", folder, "run", "user", "--", "sh",
                                  "-c", "echo mine > a; cat a"});
   if (ran.exit_code == 0) {
     EXPECT_EQ(ran.out, "mine\n");

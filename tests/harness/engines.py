@@ -5,6 +5,7 @@ import pathlib
 import platform
 import shutil
 import sys
+import tempfile
 
 from harness.commands import run
 
@@ -51,6 +52,19 @@ def programs(name: str) -> pathlib.Path:
                     "--channel", "conda-forge", *CONDA_PACKAGES[name], timeout=900)
             (prefix / "installed").touch()
     return prefix / ("usr/sbin" if name in DEBIAN_RELEASES else "bin")
+
+
+def mariadb_plugins() -> pathlib.Path:
+    """Those of the installed MariaDB. Their package would start a service."""
+    version = run("dpkg-query", "--show", "--showformat", "${Version}", "mariadb-server-core")
+    CACHE.mkdir(exist_ok=True)
+    prefix = CACHE / f"mariadb-plugins-{version.partition(':')[2]}"
+    if not prefix.exists():
+        with tempfile.TemporaryDirectory(dir=CACHE) as download:
+            run("apt-get", "download", f"mariadb-server={version}", cwd=download)
+            run("dpkg-deb", "--extract", *pathlib.Path(download).glob("*.deb"), f"{download}/files")
+            os.rename(f"{download}/files", prefix)
+    return prefix / "usr/lib/mysql/plugin"
 
 
 def install_or_skip(*names: str) -> None:

@@ -29,6 +29,10 @@ function backtrackQuestion(argv, chosen) {
         && `The query returns ${number(chosen.rows)} there, and ${number(rows)} now.`,
       engine ? `${serverName(engine)} restarts if it is running, and open transactions may fail.`
         : 'Open transactions fail.',
+      engine && 'Its accounts and passwords are rewound too, so a later password stops protecting it.',
+      engine && (engine === 'postgres'
+        ? 'Replication slots are dropped and subscriptions are disabled. Undo does not restore them.'
+        : 'It stops replicating from other servers, and its own replicas need a new copy of the data.'),
       'Newer commits are hidden, not deleted. Undo brings them back until the volume’s retention expires.',
     ],
     yes: 'Backtrack',

@@ -30,12 +30,13 @@ constexpr std::chrono::seconds kActivityStatementTimeout{5};
 constexpr std::chrono::minutes kActivityTimeout{5};
 constexpr std::chrono::seconds kActivityRetryDelay{2};
 
-absl::StatusOr<Found> ReadActivity(const std::string& address, std::optional<SqlReader>& reader) {
+absl::StatusOr<Found> ReadActivity(const SessionSampler::Server& server,
+                                   std::optional<SqlReader>& reader) {
   const auto deadline = std::chrono::steady_clock::now() + kActivityTimeout;
   if (!reader.has_value()) {
     auto connected = SqlReader::Connect(
-        {.address = address,
-         .user = "postgres",
+        {.address = server.address,
+         .user = server.superuser,
          .database = "postgres",
          .options = " -c search_path=pg_catalog -c application_name=hexad-console"},
         kActivityStatementTimeout, deadline);
@@ -74,17 +75,17 @@ nlohmann::ordered_json GroupSessions(const Found& activity) {
 
 void SessionSampler::Run() {
   while (hub_.WaitForPages()) {
-    const std::string address = server();
+    const Server sampled = server();
     std::optional<SqlReader> reader;
     do {
-      if (!address.empty()) {
-        Publish(ReadActivity(address, reader));
+      if (!sampled.address.empty()) {
+        Publish(ReadActivity(sampled, reader));
         if (!reader.has_value()) std::this_thread::sleep_for(kActivityRetryDelay);
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(1'000 - NowMillis() % 1'000));
-    } while (hub_.CountPages() > 0 && server() == address);
+    } while (hub_.CountPages() > 0 && server() == sampled);
     // Without a page, nobody notices that the server stops and another takes its port.
-    if (hub_.CountPages() == 0) SetServer("");
+    if (hub_.CountPages() == 0) SetServer({});
   }
 }
 
@@ -108,12 +109,12 @@ void SessionSampler::Publish(const absl::StatusOr<Found>& activity) {
   }
 }
 
-void SessionSampler::SetServer(std::string address) {
+void SessionSampler::SetServer(Server server) {
   const absl::MutexLock lock(&mutex_);
-  server_ = std::move(address);
+  server_ = std::move(server);
 }
 
-std::string SessionSampler::server() const {
+SessionSampler::Server SessionSampler::server() const {
   const absl::MutexLock lock(&mutex_);
   return server_;
 }

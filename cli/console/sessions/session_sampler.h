@@ -28,8 +28,12 @@ class SessionSampler {
   // Until the hub is closed. Publishes "sessions" events: {t, active, error}. `active` is null if
   // the sample failed.
   void Run();
-  // Empty: no PostgreSQL server runs on the volume.
-  void SetServer(std::string address);
+  struct Server {
+    std::string address = {};  // empty: no PostgreSQL server runs on the volume
+    std::string superuser = {};
+    bool operator==(const Server&) const = default;
+  };
+  void SetServer(Server server);
   // The recent events after this Unix time, for a page that has just joined.
   std::string EventsAfter(int64_t t_ms) const;
 
@@ -38,12 +42,12 @@ class SessionSampler {
     int64_t t_ms;
     std::string event;
   };
-  std::string server() const;
+  Server server() const;
   void Publish(const absl::StatusOr<Found>& activity);
 
   EventHub& hub_;
   mutable absl::Mutex mutex_;
-  std::string server_ ABSL_GUARDED_BY(mutex_);
+  Server server_ ABSL_GUARDED_BY(mutex_);
   std::deque<Sample> samples_ ABSL_GUARDED_BY(mutex_);
   size_t sample_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };

@@ -10,6 +10,7 @@
 #include "control/base/explain.h"
 #include "launcher/launcher.h"
 #include "launcher/look.h"
+#include "servers/engines/superuser.h"
 
 namespace hexad::console {
 namespace {
@@ -31,9 +32,11 @@ absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDi
   const launcher::Launcher local(std::move(dir), {});
   const control::ClusterPicture cluster =
       launcher::Look(local, {.patience = control::Millis(1'000), .search_processes = false});
-  const auto login = WorkloadLogin(cluster, volume);
+  auto login = WorkloadLogin(cluster, volume);
   if (!login.ok()) return login.status();
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
+  if (seen->sql.empty())
+    login->user = launcher::ReadSuperuser(local.dir().server_folder(volume) + "/recipe");
   if (timeline == 0) timeline = seen->timeline;
   if (timeline != seen->timeline) return NoWorkload("another volume now has the name " + volume);
   const auto deadline = Workload::Clock::now() + kWorkloadConnectTimeout;

@@ -7,6 +7,8 @@
 
 #include "compute/dynamodb/values/error.h"
 #include "process/socket_handover.h"
+#include "process/users/own_filter.h"
+#include "process/users/refusal_reply.h"
 #include "topology/address.h"
 
 namespace hexad::dynamodb {
@@ -63,6 +65,12 @@ void HttpListener::Accept() {
         is_accepting_ = false;
         if (!acceptor_.is_open()) return;
         if (error) return spdlog::warn("a DynamoDB client was not accepted: {}", error.message());
+        if (const auto user = process::RefusedClient(socket.native_handle())) {
+          asio::error_code ignored;  // it is open
+          process::SendRefusal(process::UniqueFd(socket.release(ignored)),
+                               process::ClientProtocol::kDynamodb, *user);
+          return Accept();
+        }
         Serve(std::move(socket), {});
         Accept();
       });

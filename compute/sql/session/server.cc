@@ -15,6 +15,8 @@
 #include "compute/sql/session/databases.h"
 #include "compute/sql/session/value_memory.h"
 #include "process/memory_limit.h"
+#include "process/users/own_filter.h"
+#include "process/users/refusal_reply.h"
 #include "topology/address.h"
 
 namespace hexad::compute::sql {
@@ -89,6 +91,12 @@ class AsioServer : public Server {
             // Out of descriptors, most likely: those that are there go on.
             spdlog::warn("a SQL client was not accepted: {}", error.message());
             return AcceptLater();
+          }
+          if (const auto user = process::RefusedClient(socket.native_handle())) {
+            asio::error_code ignored;  // it is open
+            process::SendRefusal(process::UniqueFd(socket.release(ignored)),
+                                 process::ClientProtocol::kPostgres, *user);
+            return Accept();
           }
           std::make_shared<Connection>(std::move(socket), seat, connections_)->Start();
           Accept();

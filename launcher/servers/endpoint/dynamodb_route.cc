@@ -11,9 +11,7 @@
 namespace hexad::launcher {
 
 DynamodbRoute::DynamodbRoute(ClusterDir dir, endpoint::Forwarder& forwarder)
-    : endpoint_(
-          forwarder,
-          {.wait_timeout = Duration::Seconds(20), .serves_half_closed = false, .hands_over = true}),
+    : endpoint_(forwarder, {.wait_timeout = Duration::Seconds(20), .hands_over = true}),
       dir_(std::move(dir)),
       follower_([this](const std::stop_token& stop) { FollowWriter(stop); }) {}
 

@@ -29,7 +29,9 @@
 #include "launcher/servers/server_ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
+#include "launcher/users/allowed_users.h"
 #include "process/log_rotation.h"
+#include "process/users/own_filter.h"
 #include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {
@@ -266,6 +268,7 @@ absl::Status RunEndpointProcess(LocalCluster& local) {
   const auto self = Inspect(getpid());
   if (!self) return absl::InternalError("cannot read /proc/self");
   if (done = dir.Remember(kEndpoint, self->identity); !done.ok()) return done;
+  if (done = process::StartUserFilter(UsersDir(dir.folder())); !done.ok()) return done;
   const auto forwarder = endpoint::Forwarder::Start();
   if (!forwarder.ok()) return forwarder.status();
   const auto listener = endpoint::ListenForLinks(dir.folder());

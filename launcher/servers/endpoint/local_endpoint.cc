@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
-#include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
@@ -71,13 +70,27 @@ absl::Status LocalEndpoint::Listen(Route route, int port) {
            : "stop that process"});
 }
 
+void LocalEndpoint::ApplyRelays() {
+  const absl::Status status =
+      relays_.Apply(forwarder_, spec_, local_.dir().server_folder(volume_) + "/recipe");
+  SetProblem(relay_problem_,
+             status.ok()
+                 ? control::Story()
+                 : control::Story{"the endpoint of volume " + volume_ + " lacks a loopback address",
+                                  std::string(status.message()),
+                                  "choose another port: " +
+                                      control::Command({spec_.engine, volume_, "--port", "PORT"})});
+}
+
 void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   if (!spec || spec->stopped || !spec->endpoint.exists()) {
+    relays_.Close();
     pools_ = {};
     endpoint_.reset();
     offers_.clear();
     return;
   }
+  if (spec->generation != spec_.generation) objection_ = {};
   spec_ = *spec;
   if (!endpoint_) Open();
   const control::EndpointSpec& settings = spec_.endpoint;
@@ -96,6 +109,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
                             .log = dir.log_file(volume_)}));
   }
   SetProblem(listen_problem_, listens.ok() ? control::Story() : control::StoryOf(listens));
+  ApplyRelays();
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
     endpoint_->NoteRunning();  // a command has woken it
@@ -106,6 +120,10 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
 void LocalEndpoint::Offer(LinkId link, const endpoint::BackendOffer& offer) {
   if (!endpoint_) return;
   if (!has_writer_) StepPools(endpoint_->state());  // counts those who still wait
+  const pid_t pid = offer.pids.size() > 1 ? offer.pids[1] : 0;
+  // A new server may have other addresses.
+  if (offer.index == endpoint::kWriterIndex && std::exchange(server_pid_, pid) != pid)
+    ApplyRelays();
   const absl::Status offered = endpoint_->Offer({.index = offer.index,
                                                  .generation = offer.generation,
                                                  .address = LoopbackAt(offer.port),
@@ -132,8 +150,9 @@ void LocalEndpoint::StartJob(Job job) {
   LauncherOptions options = local_.options();
   options.say = EndpointLog;
   // A ClusterDir is not thread-safe, and neither are its copies.
-  std::packaged_task<absl::StatusOr<bool>()> task(
-      [job = std::move(job), options, folder = local_.dir().folder()]() -> absl::StatusOr<bool> {
+  std::packaged_task<absl::StatusOr<PauseOutcome>()> task(
+      [job = std::move(job), options,
+       folder = local_.dir().folder()]() -> absl::StatusOr<PauseOutcome> {
         auto dir = ClusterDir::Open(folder);
         if (!dir.ok()) return dir.status();
         return job(LocalCluster(*std::move(dir), options));
@@ -148,24 +167,27 @@ void LocalEndpoint::StartJob(Job job) {
 
 void LocalEndpoint::StartPause() {
   is_waking_ = false;
-  StartJob([volume = volume_](const LocalCluster& local) { return PauseServer(local, volume); });
+  const pid_t pid = offers_.contains(endpoint::kWriterIndex) ? server_pid_ : 0;
+  StartJob([volume = volume_, pid](const LocalCluster& local) {
+    return PauseServer(local, volume, pid);
+  });
 }
 
 void LocalEndpoint::StartWake() {
   is_waking_ = true;
   EndpointLog("a client wakes volume " + volume_);
-  StartJob([volume = volume_](const LocalCluster& local) -> absl::StatusOr<bool> {
+  StartJob([volume = volume_](const LocalCluster& local) -> absl::StatusOr<PauseOutcome> {
     FileLock awake = AwakeLock(local.dir(), volume);
     absl::Status woken = local.dir().CheckNotRecovering();
     if (woken.ok()) woken = WakeServer(local, volume, awake);
     if (!woken.ok() && IsPaused(local.dir(), volume)) return woken;
     if (!woken.ok()) EndpointLog(std::string(woken.message()));  // status shows what is missing
-    return false;
+    return PauseOutcome();
   });
 }
 
 void LocalEndpoint::FinishJob() {
-  const absl::StatusOr<bool> paused = job_.get();
+  const absl::StatusOr<PauseOutcome> paused = job_.get();
   control::Story problem;
   if (!paused.ok()) {
     const control::Story cause = control::StoryOf(paused.status());
@@ -176,7 +198,12 @@ void LocalEndpoint::FinishJob() {
     retry_at_ = MonotonicMillis() + kWakeRetryDelay;
   }
   SetProblem(job_problem_, std::move(problem));
-  if (paused.value_or(false)) EndpointLog("volume " + volume_ + " is paused");
+  const PauseOutcome outcome = paused.value_or(PauseOutcome());
+  control::Story objection =
+      outcome.objection.ok() ? control::Story() : control::StoryOf(outcome.objection);
+  if (objection.why != objection_.why) objection_ = {};  // so that a new reason is logged
+  SetProblem(objection_, std::move(objection));
+  if (outcome.is_paused) EndpointLog("volume " + volume_ + " is paused");
   if (!endpoint_) return;
   if (IsPaused(local_.dir(), volume_)) {
     endpoint_->NotePaused();
@@ -236,6 +263,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   const endpoint::EndpointState now = endpoint_->state();
   control::Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
   if (problem.what.empty()) problem = pool_problem_;
+  if (problem.what.empty()) problem = relay_problem_;
   return {.is_known = true,
           .generation = spec_.generation,
           .activity = kNames.at(static_cast<size_t>(now.activity)),
@@ -249,7 +277,8 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
           .aborted = aborted_,
           .is_pooling = pools_.state().is_running,
           .is_listening = listen_problem_.what.empty(),
-          .problem = {problem.what, problem.why, problem.next}};
+          .problem = {problem.what, problem.why, problem.next},
+          .objection = {objection_.what, objection_.why, objection_.next}};
 }
 
 }  // namespace hexad::launcher

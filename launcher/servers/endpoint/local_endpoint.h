@@ -12,6 +12,8 @@
 #include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/endpoint/loopback_relays.h"
+#include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/pool/pools.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/endpoint/link.h"
@@ -47,10 +49,11 @@ class LocalEndpoint {
     LinkId link;
     control::Millis renewed;
   };
-  using Job = std::function<absl::StatusOr<bool>(const LocalCluster&)>;
+  using Job = std::function<absl::StatusOr<PauseOutcome>(const LocalCluster&)>;
 
   void Open();
   absl::Status Listen(endpoint::Route route, int port);
+  void ApplyRelays();
   void StepPools(const endpoint::EndpointState& state);
   void StartJob(Job job);
   void StartPause();
@@ -65,6 +68,9 @@ class LocalEndpoint {
   control::ServerSpec spec_;
   std::optional<endpoint::Endpoint> endpoint_;
   Pools pools_;
+  LoopbackRelays relays_;
+  control::Story relay_problem_;
+  pid_t server_pid_ = 0;  // of the primary's last offer; 0 if it is unknown
   bool has_writer_ = false;
   uint32_t waited_ = 0;  // see EndpointReport
   uint32_t aborted_ = 0;
@@ -72,9 +78,10 @@ class LocalEndpoint {
   std::map<int, Offered> offers_;  // by index
   control::Story listen_problem_;
   control::Story job_problem_;
+  control::Story objection_;  // to the last pause
   control::Millis retry_at_{};
-  bool is_waking_ = false;                 // what the job does
-  std::future<absl::StatusOr<bool>> job_;  // whether the server was paused
+  bool is_waking_ = false;  // what the job does
+  std::future<absl::StatusOr<PauseOutcome>> job_;
   std::future<void> job_thread_;
 };
 

@@ -7,9 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/endpoint/pause_check.h"
+#include "launcher/servers/replicas/primary_access.h"
 #include "launcher/servers/server_specs.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
+#include "servers/engines/pause_login.h"
 #include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
@@ -32,6 +36,19 @@ absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
   if (!(std::ifstream(EpochFile(dir, volume)) >> epoch)) return absl::OkStatus();
   return process::WriteFileAtomically(ResumeFile(dir, volume),
                                       absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
+}
+
+absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& server, pid_t pid) {
+  IdleServer idle{.engine = server.spec.engine, .volume = server.volume, .pid = pid};
+  const std::string recipe_dir = dir.server_folder(server.volume) + "/recipe";
+  std::string timeline;
+  std::ifstream(recipe_dir + "/lineage") >> timeline >> std::boolalpha >> idle.is_clone;
+  if (const auto own = ReadPausePassword(recipe_dir); own.ok()) {
+    idle.logins.push_back(
+        {.port = server.spec.server_port(), .user = kPauseAccount, .password = *own});
+  }
+  ASSIGN_OR_RETURN(idle.logins.emplace_back(), LocalPrimaryAccess(dir, server));
+  return CheckMayPause(idle);
 }
 
 }  // namespace
@@ -58,21 +75,27 @@ absl::Status WakeServer(const LocalCluster& local, const std::string& volume, Fi
   return done;
 }
 
-absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& volume) {
+absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
+                                         pid_t pid) {
   const ClusterDir& dir = local.dir();
   FileLock lock = AwakeLock(dir, volume);
-  auto locked = lock.TryAcquire();
-  if (!locked.value_or(false)) return locked;
+  ASSIGN_OR_RETURN(const bool is_locked, lock.TryAcquire());
+  if (!is_locked) return PauseOutcome();
   const auto server = LoadServer(dir, volume);
   if (!server.ok()) return server.status();
-  if (server->spec.stopped || server->spec.endpoint.pause_after_ms == 0) return false;
+  if (server->spec.stopped || server->spec.endpoint.pause_after_ms == 0) return PauseOutcome();
+  if (!IsPaused(dir, volume)) {
+    if (pid == 0) return PauseOutcome();
+    const absl::Status objection = CheckLocalServerMayPause(dir, *server, pid);
+    if (!objection.ok()) return PauseOutcome{.objection = objection};
+  }
   absl::Status done = process::WriteFileAtomically(PauseMarker(dir, volume), "");
   if (!done.ok()) return done;
   const auto stop = BeginStop(local, {volume});
   done = stop.ok() ? AwaitStop(local, *stop) : stop.status();
   if (done.ok() && !stop->mounts.empty()) done = WriteResumeFile(dir, volume);
   if (!done.ok()) return done;
-  return true;
+  return PauseOutcome{.is_paused = true};
 }
 
 absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {

@@ -23,9 +23,15 @@ std::string ResumeFile(const ClusterDir& dir, const std::string& volume);
 // `awake` lives.
 absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake);
 
-// Stops the server, its replicas and supervisors. False if a command keeps it awake, or if it is no
-// longer meant to pause.
-absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& volume);
+struct PauseOutcome {
+  bool is_paused = false;
+  absl::Status objection = {};  // of CheckMayPause
+};
+
+// Stops the server, its replicas and supervisors, unless a command keeps it awake, it is no longer
+// meant to pause, or it objects. `pid` is the server's. If that is 0, only a begun pause continues.
+absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
+                                         pid_t pid);
 
 // Returns once the endpoint has closed the volume's ports, and will start nothing for it.
 // REQUIRES: its saved spec is stopped.

@@ -22,6 +22,8 @@
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/lease_return.h"
 #include "launcher/servers/mount_exit.h"
+#include "launcher/servers/options/option_follower.h"
+#include "launcher/servers/postgres/inspection.h"
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/read_file.h"
@@ -74,6 +76,8 @@ class HostSite final : public servers::ServerSite {
     uint64_t revision = 0;  // 0: outdated
     std::string secrets;    // as its recipe copied them
     Stage stage = Stage::kStandby;
+    OptionFollower options{process->serving().options};
+    RepeatedInspection inspection = {};
   };
 
   void Log(const std::string& line) const {
@@ -168,6 +172,7 @@ class HostSite final : public servers::ServerSite {
     if (run_->stage == MountRun::Stage::kStandby && HasTakenOver(process))
       run_->stage = MountRun::Stage::kStarted;
     if (run_->stage == MountRun::Stage::kStandby) {
+      if (process.serving().options != spec_.options) run_->revision = 0;
       const bool is_paused = StateOf(process.mount()) == ProcessState::kPaused;
       seen.health = is_paused ? ServerHealth::kFrozen : ServerHealth::kStandby;
     } else {
@@ -196,6 +201,7 @@ class HostSite final : public servers::ServerSite {
     }
     endpoint_.Step(spec_, own, MonotonicMillis());
     Warn("endpoint", endpoint_.problem());
+    Warn("pause", endpoint_.objection());
     if (service_ != nullptr) Warn("service", service_->Step(spec_, MonotonicMillis()));
     seen.should_run = endpoint_.delays_stop() || (seen.should_run && endpoint_.may_run());
     if (endpoint_.delays_stop()) seen.run_generation = seen.generation;
@@ -215,8 +221,13 @@ class HostSite final : public servers::ServerSite {
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
       if (!renewed.ok()) notices.push_back(control::StoryOf(renewed).what);
+      if (run.options.is_stuck()) notices.emplace_back("its saved options are not applied yet");
+      engine_version_ = RecipeVersion(serving.recipe_dir);
       if (!checked_.notice.empty()) notices.push_back(checked_.notice);
       report_.notice = absl::StrJoin(notices, "; ");
+      report_.findings = run.inspection.Poll(run.process->engine(), serving, run.process->mount());
+      if (!endpoint_.objection().ok())
+        report_.findings.notes.push_back(control::StoryOf(endpoint_.objection()));
     }
   }
 
@@ -304,11 +315,23 @@ class HostSite final : public servers::ServerSite {
     }
   }
 
+  control::CandidateOptionReport StepOptions() {
+    control::CandidateOptionReport options{.state = control::OptionState::kPending};
+    if (run_ && run_->revision == revision_ && report_.phase == Phase::kServing) {
+      const OptionResult result = run_->options.Step(*run_->process, spec_);
+      Warn("options", result.problem);
+      options = {result.state, control::StoryOf(result.problem)};
+    }
+    options.version = engine_version_;
+    return options;
+  }
+
   bool Publish(const servers::SupervisorState& state) override {
     const Phase phase = ReportedPhase(state.phase);
     if (std::exchange(report_.phase, phase) != phase) {
       Log(absl::StrCat("volume ", options_.volume, ": ", NameOf(phase)));
       report_.notice.clear();
+      report_.findings = {};
       if (phase == Phase::kServing && run_) CheckRun(*run_);
     }
     report_.generation = spec_.generation;
@@ -316,6 +339,7 @@ class HostSite final : public servers::ServerSite {
     report_.endpoint = endpoint_.report();
     report_.replica = endpoint_.replica();
     report_.fitness = checked_.fitness;
+    report_.options = StepOptions();
     report_.failure = state.failure;
     report_.incident =
         MonotonicMillis() < earlier_failure_until_ ? earlier_failure_ : state.incident;
@@ -360,6 +384,7 @@ class HostSite final : public servers::ServerSite {
   std::optional<MountRun> run_;
   control::Candidate report_{.name = options_.advertise, .is_clone = options_.is_clone};
   std::string refreshed_for_;
+  std::string engine_version_;
   std::map<std::string, absl::Status> warned_;  // by topic
   control::Millis next_check_{};
   control::Story earlier_failure_;  // under the previous spec: it explains a rollback

@@ -24,6 +24,7 @@
 #include "launcher/time_travel.h"
 #include "process/status_macros.h"
 #include "servers/core/replica_lease.h"
+#include "servers/engines/server_url.h"
 
 namespace hexad::launcher {
 namespace {
@@ -81,7 +82,8 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
       .connect_readers = endpoint.replicas == 0
                              ? ""
                              : engine.connect_tls({remote.hosts, endpoint.reader_port, remote.dir,
-                                                   remote.connect_timeout_s})};
+                                                   remote.connect_timeout_s}),
+      .url = ServerUrl(engine, remote)};
 }
 
 absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
@@ -351,6 +353,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   if (!candidates.ok()) {
     return NoStartAfterBacktrack(server, answer->newest_left(), candidates.status());
   }
+  if (!candidates->front().notice.empty()) launcher.options().say(candidates->front().notice);
   result.address = candidates->front().Address(server.spec.port);
   for (const Candidate& one : *candidates) {
     if (holds && one.endpoint) result.waited = result.waited.value_or(0) + one.endpoint->waited;

@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/servers/endpoint/pause_check.h"
+#include "launcher/servers/hosts/host_login.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/status_macros.h"
@@ -25,6 +27,19 @@ constexpr control::Millis kFirstReadTimeout{10'000};  // for the clients of a cl
 control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
   if (is_changing) return control::Millis(50);
   return control::Millis(has_clients ? 500 : 1'000);
+}
+
+absl::Status CheckHostServerMayPause(const CandidateOptions& options, const std::string& engine,
+                                     const OwnServer& own) {
+  if (own.pids.size() < 2) return absl::UnavailableError("its process is unknown");
+  ASSIGN_OR_RETURN(PrimaryAccess login, WithHostLogin({.port = own.port}, options.secrets_dir));
+  login.login_help = "a restart gives it the cluster's password again: " +
+                     control::Command({"restart", options.volume});
+  return CheckMayPause({.engine = engine,
+                        .volume = options.volume,
+                        .pid = own.pids[1],
+                        .is_on_host = true,
+                        .logins = {login}});
 }
 
 }  // namespace
@@ -64,7 +79,7 @@ void HostEndpoint::Close() {
   may_run_ = true;
   delays_stop_ = false;
   report_ = {};
-  listen_error_ = route_error_ = reader_error_ = absl::OkStatus();
+  listen_error_ = route_error_ = reader_error_ = objection_ = absl::OkStatus();
 }
 
 absl::Status HostEndpoint::Listen(const control::ServerSpec& spec, endpoint::Route route,
@@ -135,8 +150,8 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   auto peers = watch_->latest();
   if (peers) std::erase_if(*peers, [&](const auto& one) { return one.name == options_.advertise; });
   const std::vector<Candidate> heard = peers.value_or(std::vector<Candidate>());
+  const bool is_pausing = StepPause(spec, own);
   const endpoint::EndpointState state = endpoint_->state();
-  const bool is_pausing = state.activity == endpoint::Activity::kPausing;
 
   HostRouter::Input input{.spec = spec, .peers = peers, .has_waiting_client = state.waiting > 0};
   if (StepStop(own, heard, now) && own.is_ready && !is_pausing) {
@@ -149,7 +164,7 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   CloseLostSessions(heard, decision.upstream.has_value(), now);
   Route(decision.upstream, own, now);
   // Clients that arrived during the stop still wait, and so wake the server.
-  if (is_pausing && !own.has_volume) endpoint_->NoteRunning();
+  if (state.activity == endpoint::Activity::kPausing && !own.has_volume) endpoint_->NoteRunning();
   may_run_ = own.has_volume ? !is_pausing : decision.may_start;
   pools_.Step(endpoint_->state(), now);
   Report(decision, spec.endpoint.pause_after_ms > 0);
@@ -159,6 +174,25 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   }
   watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
                                        state.clients > 0));
+}
+
+bool HostEndpoint::StepPause(const control::ServerSpec& spec, const OwnServer& own) {
+  if (!endpoint_) return false;
+  const bool is_idle = endpoint_->state().activity == endpoint::Activity::kPausing;
+  if (!is_idle) has_passed_check_ = false;
+  if (!pause_check_.valid()) {
+    if (is_idle && own.is_ready && !has_passed_check_) {
+      checked_epoch_ = own.epoch;
+      pause_check_ =
+          std::async(std::launch::async, CheckHostServerMayPause, options_, spec.engine, own);
+    }
+  } else if (pause_check_.wait_for(control::Millis(0)) == std::future_status::ready) {
+    objection_ = pause_check_.get();
+    has_passed_check_ = is_idle && objection_.ok() && own.epoch == checked_epoch_;
+    if (is_idle && !has_passed_check_) endpoint_->NoteRunning();
+  }
+  if (!own.is_ready || spec.endpoint.pause_after_ms == 0) objection_ = absl::OkStatus();
+  return has_passed_check_;
 }
 
 bool HostEndpoint::StepReaders(const control::ServerSpec& spec, const OwnServer& own,

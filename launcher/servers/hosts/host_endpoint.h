@@ -2,6 +2,7 @@
 // Not thread-safe.
 #pragma once
 
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -51,6 +52,7 @@ class HostEndpoint {
   // Others could not reach a server on this host.
   const absl::Status& listen_error() const { return listen_error_; }
   absl::Status problem() const;
+  const absl::Status& objection() const { return objection_; }  // to the last pause
   std::optional<endpoint::EndpointState> state() const;
 
  private:
@@ -61,6 +63,8 @@ class HostEndpoint {
   // Returns whether any replica has clients, which the active host does not see.
   bool StepReaders(const control::ServerSpec& spec, const OwnServer& own,
                    std::vector<control::Candidate> hosts);
+  // Returns whether our server is idle, and has no objection to a pause.
+  bool StepPause(const control::ServerSpec& spec, const OwnServer& own);
   // Returns whether our server still gets new clients.
   bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
                 control::Millis now);
@@ -95,6 +99,10 @@ class HostEndpoint {
   absl::Status listen_error_;
   absl::Status route_error_;
   absl::Status reader_error_;
+  std::future<absl::Status> pause_check_;
+  uint32_t checked_epoch_ = 0;  // of the server that it asks
+  bool has_passed_check_ = false;
+  absl::Status objection_;
 };
 
 }  // namespace hexad::launcher

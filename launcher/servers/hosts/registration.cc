@@ -12,6 +12,7 @@
 #include "launcher/servers/clones/client_files.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/leftovers.h"
+#include "launcher/servers/options/host_trial.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -152,8 +153,11 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   RETURN_IF_ERROR(BindServer(entry, before, after));
 
   SpecChange change{before, after, after != before, is_clone ? CountManagers(callers) : 0};
-  const bool restarts = request.restart || AreBackingOff(candidates) || control::IsHeld(before);
-  if (!change.has_new_settings && !restarts) return change;
+  ASSIGN_OR_RETURN(const bool has_options, TryOptionsOnHosts(cluster, volume, before, after));
+  const bool restarts =
+      request.restart || AreBackingOff(candidates) || control::IsHeld(before) || !has_options;
+  change.after = after;
+  if (after == before && !restarts) return change;
   if (!restarts) SkipRestartIfPossible(before, after);
   ASSIGN_OR_RETURN(change.after, control::ServerRegister(cluster, volume).Advance(after));
   if (is_clone) RETURN_IF_ERROR(LeaveSharedPorts(cluster, request, ports, change));

@@ -21,8 +21,10 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/supervisor_times.h"
+#include "launcher/servers/users/server_filter.h"
 #include "process/status_macros.h"
 #include "servers/engines/pool_access.h"
+#include "servers/engines/scripts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -32,8 +34,16 @@ constexpr control::Millis kPoolHangTimeout{10'000};
 constexpr control::Millis kPoolRestartDelay{1'000};
 constexpr control::Millis kPoolProblemShownFor{5'000};
 
+// Descriptors 3 and 4 are PgBouncer's sockets, and a ServerFilter's follow.
+constexpr char kPreloadPoolFilter[] = R"sh(
+as_user() { "$@"; }
+refuse() { echo "hexad: $1.  Next: $2" >&2; exit 1; }
+preload_filter /proc/self/fd/5 "$0"
+)sh";
+
 // PgBouncer refuses to run as root. It gets SIGKILL when the calling thread exits.
-std::vector<std::string> PoolCommand(const std::string& user) {
+std::vector<std::string> PoolCommand(const Serving& serving) {
+  const std::string& user = serving.user;
   std::vector<std::string> command = {"/usr/bin/setpriv"};
   if (!user.empty()) {
     passwd entry{};
@@ -44,9 +54,12 @@ std::vector<std::string> PoolCommand(const std::string& user) {
                    {"--reuid=" + user, "--clear-groups",
                     "--regid=" + (found == nullptr ? user : absl::StrCat(found->pw_gid))});
   }
-  command.insert(command.end(), {"--pdeathsig=KILL", "/bin/sh", "-c",
-                                 R"(exec env -i LISTEN_PID=$$ LISTEN_FDS=2 "$0" "$1")",
-                                 kPoolProgram, kPoolConfigFile});
+  const std::string script = absl::StrCat(
+      "unset LD_PRELOAD\n",
+      serving.users_dir.empty() ? "" : absl::StrCat(kUserFilterScript, kPreloadPoolFilter),
+      R"(exec env -i ${LD_PRELOAD:+LD_PRELOAD=$LD_PRELOAD} LISTEN_PID=$$ LISTEN_FDS=2 "$0" "$1")");
+  command.insert(command.end(),
+                 {"--pdeathsig=KILL", "/bin/sh", "-c", script, kPoolProgram, kPoolConfigFile});
   return command;
 }
 
@@ -196,10 +209,11 @@ absl::Status Pool::Launch() {
   if (absl::Status written = UpdateFiles().status(); !written.ok()) return written;
   const auto console = PoolConsole::Listen(options_.directory);
   if (!console.ok()) return console.status();
-  auto process = Spawn({.argv = PoolCommand(options_.serving.user),
+  ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(options_.serving));
+  auto process = Spawn({.argv = PoolCommand(options_.serving),
                         .log_file = options_.log,
                         .directory = options_.directory + "/config",
-                        .sockets = {listener_.fd(), console->get()}});
+                        .sockets = filter.After({listener_.fd(), console->get()})});
   if (!process.ok()) return process.status();
   process_ = *std::move(process);
   has_short_lifetime_ = false;

@@ -8,17 +8,18 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "launcher/faults.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/replicas/primary_access.h"
 #include "launcher/servers/replicas/replica.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
+#include "launcher/users/allowed_users.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
-#include "process/read_file.h"
+#include "process/users/own_filter.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
 
@@ -28,29 +29,6 @@ namespace {
 constexpr control::Millis kReplicaReportInterval{500};
 constexpr control::Millis kReplicaProgressInterval{5'000};
 constexpr control::Millis kReplicaSupervisorTimeout{20'000};
-
-absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const SavedServer& server) {
-  const std::string path = absl::StrCat(dir.secrets_folder(), "/", server.volume, "/replica-login");
-  PrimaryAccess access{.port = server.spec.server_port(),
-                       .login_help =
-                           "give the replicas an administrator's login: echo USER:PASSWORD | "
-                           "install -Dm 600 /dev/stdin " +
-                           control::Quoted(path)};
-  const auto text = hexad::process::ReadFile(path);
-  if (absl::IsNotFound(text.status())) return access;
-  if (!text.ok()) return text.status();
-  const std::string line(absl::StripSuffix(absl::StripSuffix(*text, "\n"), "\r"));
-  const size_t colon = line.find(':');
-  if (colon == std::string::npos || line.size() > 1'024 ||
-      line.find_first_of(std::string("\r\n\0", 3)) != std::string::npos) {
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
-                           {"its login file is invalid",
-                            "it must be one line of at most 1,024 bytes", access.login_help});
-  }
-  access.user = line.substr(0, colon);
-  access.password = line.substr(colon + 1);
-  return access;
-}
 
 class ReplicaLoop {
  public:
@@ -109,6 +87,7 @@ class ReplicaLoop {
                       .bin_dir = local_.options().bin_dir,
                       .topology_file = TopologyFileOf(dir, id_.volume),
                       .tls_dir = dir.tls_dir(),
+                      .users_dir = UsersDir(dir.folder()),
                       .state_dir = dir.temporary_folder(id_.name()),
                       .log_file = dir.log_file(id_.name()),
                       .log = [this](const std::string& line) { Log(line); },
@@ -227,6 +206,7 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
   }
   absl::Status ready = RemoveReplicaState(dir, replica);
   if (ready.ok()) ready = dir.Remember(replica.supervisor(), self->identity);
+  if (ready.ok()) ready = process::StartUserFilter(UsersDir(dir.folder()));  // for its guard
   return ready.ok() ? ReplicaLoop(local, replica, *server).Run() : ready;
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/servers/server_process.h"
+#include "launcher/servers/users/server_filter.h"
 #include "process/sockets.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/replicas/moving_base.h"
@@ -59,7 +60,8 @@ ReplicaRun::ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPr
     return;
   }
   serving_.volume = place.volume;
-  serving_.user = ServerUser(*primary_.engine);
+  serving_.user = (place.users_dir.empty() ? ServerUser : LocalServerUser)(*primary_.engine);
+  serving_.users_dir = place.users_dir;
   serving_.temporary = directory_ + "/temporary";
   serving_.recipe_dir = directory_ + "/recipe";
   serving_.port = *port;
@@ -179,7 +181,10 @@ absl::Status ReplicaRun::Start() {
   std::vector<std::string> command = {"/usr/bin/setpriv", "--pdeathsig", "KILL"};
   if (base_ != nullptr) std::ranges::move(OverlayCommand(), std::back_inserter(command));
   command.insert(command.end(), recipe->begin(), recipe->end());
-  auto process = Spawn({.argv = command, .log_file = place_.log_file, .directory = "/"});
+  const auto filter = ServerFilter::Prepare(serving_);
+  if (!filter.ok()) return filter.status();
+  auto process = Spawn(
+      {.argv = command, .log_file = place_.log_file, .directory = "/", .sockets = filter->After()});
   if (!process.ok()) return process.status();
   process_ = *std::move(process);
   spawned_at_ = ReplicaClock();

@@ -35,6 +35,7 @@ struct ReplicaPlace {
   std::string topology_file;
   std::string tls_dir = {};
   std::string secrets_dir = {};  // Serving::secrets_dir
+  std::string users_dir = {};    // Serving::users_dir
   std::string state_dir;         // only for this replica; each run has a subdirectory, a or b
   std::string log_file;          // of the server and its mount
   std::function<void(const std::string& line)> log;

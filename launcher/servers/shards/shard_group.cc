@@ -208,6 +208,11 @@ absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const 
     ASSIGN_OR_RETURN(shards.emplace_back(), CommandsOf(launcher).serve(launcher, one));
   }
   RETURN_IF_ERROR(AwaitSlots(launcher, shards));
+  if (group.count == 2) {
+    launcher.options().say(
+        "warning: a shard serves only while it reaches a majority, so if one of two is down for "
+        "30 s, the other stops too. Three shards avoid that.");
+  }
   return shards;
 }
 

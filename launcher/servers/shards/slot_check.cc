@@ -1,6 +1,5 @@
 #include "launcher/servers/shards/slot_check.h"
 
-#include <filesystem>
 #include <set>
 #include <string>
 
@@ -8,28 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/machine/ports.h"
+#include "launcher/servers/shards/shard_role.h"
 #include "process/status_macros.h"
-#include "servers/engines/secret_store.h"
-#include "servers/engines/server_secrets.h"
 #include "servers/replicas/redis_session.h"
 
 namespace hexad::launcher {
 namespace {
-
-absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard) {
-  PrimaryAccess access{.host = ParseAddress(shard.address).value_or(HostPort()).BareHost(),
-                       .port = shard.spec.port};
-  if (!shard.password_file.empty()) {
-    const std::string files = std::filesystem::path(shard.password_file).parent_path();
-    ASSIGN_OR_RETURN(access.password, ReadServerPassword(files));
-    access.authority = files + "/ca.crt";
-    return access;
-  }
-  ASSIGN_OR_RETURN(const auto options, SecretStore(dir.secrets_folder(), shard.volume)
-                                           .Reveal(*FindEngine("redis"), shard.spec.options));
-  return WithRedisPassword({.volume = shard.volume, .primary = access, .server_options = options});
-}
 
 struct SlotView {
   std::set<std::string> ranges;  // each with its owner
@@ -88,6 +71,8 @@ absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServe
                                           " are not checked: ", view.status().message()));
       continue;
     }
+    if (const auto demoted = FindDemotedShard(shard.volume, access))
+      launcher.options().say(absl::StrCat("warning: ", demoted->what, ".  Next: ", demoted->next));
     tables.insert(view->ranges);
     has_moving_slot |= view->has_moving_slot;
   }

@@ -28,12 +28,6 @@ warn_not_durable() { notice "with $1, a crash of the server or its mount can los
 is_public() {
   printf '%s\n' "$1" | tr ', ' '[\n*]' | tr -d '"' | grep -Eivqx -e '-?(127\.[0-9.]+|::1|localhost)?'
 }
-# warn_bypassed NAME ADDRESSES: for a local server. $replicas is set if it has an endpoint.
-warn_bypassed() {
-  if [ -n "$replicas" ] && is_public "$2"; then
-    notice "its endpoint listens only on 127.0.0.1; with $1 $2, other machines must use port $port, where they neither wake the server nor keep it awake"
-  fi
-}
 # warn_exposed NAME ADDRESSES: warns unless all addresses are loopback.
 warn_exposed() {
   if is_public "$2"; then
@@ -84,6 +78,7 @@ give_way() {
   chrt --batch --pid 0 $$ || echo "hexad: the server keeps its scheduling policy, and commits less" >&2
 }
 become() {
+  [ -z "$user_filter" ] || preload_filter "$user_filter" "$1"
   umask 077
   if [ -z "$user" ]; then exec "$@"; fi
   exec setpriv --reuid="$user" --regid="$group" --init-groups --pdeathsig keep "$@"

@@ -64,16 +64,34 @@ run_upgrade() {
   rm upgrade-attempt
 }
 
-# Each has run if the volume has its marker, which a backtrack or an earlier clone loses with its effects.
+# A script has run if the volume has its marker, which a backtrack or an earlier clone loses with its
+# effects. An older release also kept the markers of the texts that it replaced.
+has_run() {
+  [ -e "$1" ] || return 1
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have it
+  for marker in "${1%-*}"-*; do [ ! "$marker" -nt "$1" ] || return 1; done
+}
+
+# A script may undo what another text or a later script did, even if it fails. So their markers go first.
 run_init_scripts() {
-  for name in $init_scripts; do
-    [ ! -e "$name" ] || continue
-    with_progress 'running the file of --init-sql' run_sql_file "$recipe_dir/$name"
-    store "$name" ''
-    sync "$name"
+  finished_scripts=' '
+  for init_script in $init_scripts; do
+    if ! has_run "$init_script"; then
+      for marker in init-*; do
+        case $finished_scripts in *" $marker "*) ;; *) rm -f "$marker" ;; esac
+      done
+      with_progress 'running the file of --init-sql' run_sql_file "$recipe_dir/$init_script"
+      store "$init_script" ''
+      sync "$init_script"
+      [ "$backtracks" = 0 ] ||
+        notice "the target is from before its --init-sql, so the current text ran again; what only an earlier text masked may be visible"
+    fi
+    finished_scripts="$finished_scripts$init_script "
   done
 }
 fail_init_script() {
-  refuse "its --init-sql failed: $(tail -n 1 "$recipe_dir/errors")" \
+  before=''
+  [ ! -f first-notices ] || before="; this first start also reports: $(paste -sd ';' first-notices | sed 's/;\([^ ]\)/; \1/g')"
+  refuse "its --init-sql failed: $(tail -n 1 "$recipe_dir/errors")$before" \
          "it may have run in part before; correct the file if needed, then: $(suggest clone PARENT "$volume" --reset --serve --init-sql FILE)"
 }

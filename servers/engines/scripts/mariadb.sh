@@ -20,11 +20,10 @@ configure() {
     printf '%s\n' '# Generated at each start. Use data/my.cnf.' '[mariadbd]' "$defaults"
     [ "$programs" = /usr/sbin ] || printf 'basedir="%s"\n' "${programs%/*}"
     if option_lines collation-server | grep -qi '="latin1_'; then echo character-set-server=latin1; fi
-    [ ! -e data/my.cnf ] || printf '%s\n' '!include ./data/my.cnf' '[mariadbd]'
+    [ ! -e data/my.cnf ] || printf '%s\n' "!include $PWD/data/my.cnf" '[mariadbd]'
     printf '%s\n' "$defaults" | grep -E '^(bind-address|socket)='
     echo skip-log-error
-    if $is_clone; then printf '%s\n' "$clone_settings" | sed '/^log-error=/d; s/^/loose-/'; fi
-    option_lines
+    clone_and_option_lines
   )"
   read_settings
   [ "$(setting wsrep-on)" != TRUE ] ||
@@ -42,7 +41,7 @@ check_table_links() {
 
 # mariadb-install-db splits paths at spaces, so it gets a relative one.
 make_data() {
-  rm -f base-binlog
+  rm -f base-binlog detached
   configure
   set -- --datadir="./$1"
   for name in innodb-page-size innodb-data-file-path innodb-undo-tablespaces aria-block-size \
@@ -62,14 +61,8 @@ adopt_data() {
       refuse "mariadb/data in volume $volume is not a complete MariaDB data directory: $file is missing" \
              "copy it again: $(suggest run "$volume") -- sh"
   done
-  if grep -qsE '^backup_type = (full-backuped|incremental)' data/*backup_checkpoints; then
-    refuse "mariadb/data is a backup that has not been prepared" \
-           "$(suggest run "$volume") -- mariadb-backup --prepare --target-dir=mariadb/data"
-  fi
-  [ ! -e data/ibtmp1 ] ||
-    refuse "mariadb/data was copied from a running or crashed server, so it may be inconsistent" \
-           "stop that server and copy again; if the source did not change during the copy: $(suggest run "$volume") -- rm mariadb/data/ibtmp1"
-  rm -f base-binlog
+  check_import mariadb-backup
+  rm -f base-binlog detached
   notice "imported MariaDB $version data; its accounts still apply, and those that use unix_socket need -- --socket=PATH"
 }
 
@@ -81,19 +74,79 @@ detach_replication() {
     stem=${file%.*}
     for info in "$path" "$directory/$stem"-*"${file#"$stem"}" "$directory/multi-$file"; do
       if [ ! -f "$info" ] || [ ! -s "$info" ]; then continue; fi
+      if $cloned; then strip_replication "$name" "$info"; fi
       as_user mv -T "$info" "$info.detached"
-      [ "$name" != master-info-file ] || notice "stopped replication, $1; see mariadb/$info.detached"
+      [ "$name" != master-info-file ] ||
+        notice "stopped replication, $1; CHANGE MASTER attaches it again, from gtid_slave_pos or the position in mariadb/$info.detached and the relay log's .info.detached"
     done
   done
 }
 
+# strip_replication SETTING FILE: a copy keeps neither the source's password nor its unapplied rows.
+strip_replication() {
+  if [ "$1" = master-info-file ]; then
+    case ${2##*/} in multi-*) ;; *) as_user sed -i '6s/.*//' "$2" ;; esac
+    return
+  fi
+  relay=$(in_data "$(as_user sed -n 2p "$2")")
+  if inside_volume "$relay"; then as_user rm -f "${relay%.*}".[0-9][0-9][0-9][0-9][0-9][0-9]* "${relay%.*}.index"; fi
+}
+
+# run_offline SQL: the statements may write files to ../temporary/results. Unlike with_private_server,
+# this loads the plugins of mysql.plugin, which crash recovery and the options may need. MariaDB would
+# keep running after an error in its init-file, hence the handler.
+run_offline() {
+  clear_results
+  as_user rm -rf "$temporary/results"
+  as_user mkdir "$temporary/results"
+  as_user tee "$temporary/init.sql" >/dev/null <<SQL
+DELIMITER //
+BEGIN NOT ATOMIC
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SHUTDOWN; DO SLEEP(2); RESIGNAL; END;
+  SET max_statement_time = 0;
+  $own_session
+  $1
+  SELECT 1 INTO OUTFILE '../temporary/results/done';
+  SHUTDOWN;
+END//
+SQL
+  run_server as_user --skip-networking --socket=../temporary/socket --skip-slave-start \
+             --event-scheduler=DISABLED --secure-file-priv= --sql-mode=
+  [ -e "$temporary/results/done" ] || refuse "MariaDB could not prepare its data" "$(suggest logs "$volume")"
+  for file in "$temporary"/results/*; do as_user cat "$file" >"$results/${file##*/}"; done
+}
+
+# Remote tables cannot be altered, and opening one may connect. So their engines are turned off.
 leave_parent() {
-  configure
+  store detached "$(echo "$remote_engines" | tr '|' '\n')"
+  prepare
   detach_replication "which belongs to the parent"
+  run_offline "
+  SELECT CONCAT(db, '.', name) FROM mysql.event WHERE status = 'ENABLED' INTO OUTFILE '../temporary/results/events';
+  UPDATE mysql.event SET status = 'DISABLED' WHERE status = 'ENABLED';
+  SELECT LOWER(plugin_name) FROM information_schema.plugins WHERE plugin_name REGEXP '^($remote_engines)\$'
+    INTO OUTFILE '../temporary/results/engines';
+  IF ROW_COUNT() > 0 THEN
+    SELECT server_name FROM mysql.servers INTO OUTFILE '../temporary/results/servers';
+    SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
+      WHERE engine REGEXP '^($remote_engines)\$' OR table_comment REGEXP '^Unknown storage engine .($remote_engines)'
+      INTO OUTFILE '../temporary/results/tables';
+  END IF;"
+  finish_detaching
+}
+
+# For mysql_mask.sh. Without grant tables, read_only does not apply.
+allow_writes() { :; }
+list_prepared() { prepared=$(query "XA RECOVER FORMAT = 'SQL'") && printf '%s' "$prepared" | cut -f 4; }
+drop_statistics() {
+  query "SELECT DISTINCT CONCAT(db_name, '.', table_name) FROM mysql.column_stats; TRUNCATE mysql.column_stats"
+}
+list_versioned_tables() {
+  query "SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables WHERE table_type = 'SYSTEM VERSIONED'"
 }
 
 # MariaDB cannot store settings itself, so configure writes all options at each start.
-change_option() { :; }
+change_option() { attach_engine "$1"; }
 
 prepare() {
   rm -f temporary
@@ -105,6 +158,7 @@ prepare() {
 }
 
 # run_server as_user|become [OPTION...]: the pid file's name is also the default name of the logs.
+# INSTALL PLUGIN reads the configuration again from another directory, so its paths are absolute.
 run_server() {
   runner=$1
   shift
@@ -116,7 +170,7 @@ run_server() {
     esac
   [ -n "$(option_lines innodb-temp-data-file-path)" ] ||
     set -- "$@" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend
-  "$runner" "$programs/mariadbd" --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
+  "$runner" "$programs/mariadbd" --defaults-file="${private_config:-$PWD/hexad.cnf}" --datadir="$PWD/data" --port="$port" \
     --pid-file="$temporary/pid" --init-file="$temporary/init.sql" --skip-symbolic-links "$@"
 }
 
@@ -132,15 +186,9 @@ leave_history() {
 # recovery needs them first. With an empty index the server continues from the .state file and the
 # highest file number.
 restart_binary_log() {
-  as_user rm -f "$temporary/binlog"
-  as_user tee "$temporary/init.sql" >/dev/null <<'SQL'
-SELECT @@log_bin_basename, @@log_bin_index, @@gtid_domain_id, @@server_id
-  INTO OUTFILE '../temporary/binlog' FIELDS ESCAPED BY '';
-SHUTDOWN;
-SQL
-  run_server as_user --skip-networking --socket=../temporary/socket --skip-slave-start \
-             --event-scheduler=DISABLED --secure-file-priv=
-  IFS=$tab read -r base index domain server_id <"$temporary/binlog"
+  run_offline "SELECT @@log_bin_basename, @@log_bin_index, @@gtid_domain_id, @@server_id
+               INTO OUTFILE '../temporary/results/binlog' FIELDS ESCAPED BY '';"
+  IFS=$tab read -r base index domain server_id <"$results/binlog"
   base=$(in_data "$base")
   [ -e "$base.state" ] ||
     refuse "the binary log was not closed after its recovery" "$(suggest logs "$volume")"
@@ -173,7 +221,7 @@ SQL
 }
 
 # MariaDB admits clients after an error in its init-file, so the handler stops it instead, and waits
-# because SHUTDOWN is asynchronous. Accounts without a password are locked. 64 is the privilege RELOAD.
+# because SHUTDOWN is asynchronous. Accounts without a password are locked. 32832 is RELOAD and SUPER.
 secure_accounts_sql() {
   native='"plugin":"mysql_native_password","password_lifetime":0,"authentication_string"'
   cat <<SQL
@@ -186,7 +234,7 @@ BEGIN NOT ATOMIC
   DELETE FROM mysql.global_priv WHERE User IN ('', '$supervisor');
   UPDATE mysql.global_priv SET Priv = @root WHERE User = 'root';
   REPLACE INTO mysql.global_priv VALUES ('%', 'root', @root), ('localhost', 'root', @root),
-    ('localhost', '$supervisor', '{"access":64,$native:"$token_hash"}');
+    ('localhost', '$supervisor', '{"access":32832,$native:"$token_hash"}');
   UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '\$.account_locked', TRUE)
     WHERE NOT JSON_EXISTS(Priv, '\$.is_role')
       AND (IFNULL(JSON_VALUE(Priv, '\$.authentication_string'), '') = ''
@@ -230,6 +278,7 @@ serve() {
     refuse "cannot read the init-file $(setting init-file)" "$(suggest mariadb "$volume" --reset init-file)"
   {
     [ "$(setting skip-grant-tables)" = TRUE ] || root_account_sql
+    [ "$(setting skip-grant-tables)" = TRUE ] || mariadb_pause_account_sql
     printf '%s\n' "$own_sql"
   } | as_user tee "$temporary/init.sql" >/dev/null
   give_way

@@ -1,5 +1,9 @@
 # What the recipes of MariaDB and MySQL share. Each sets $daemon and $client, and defines read_data_version.
 
+# Their tables are in other servers, or in files outside the volume.
+remote_engines='federated|spider|connect|sphinx|s3'
+private_config='' private_options=''
+
 default_programs() { echo /usr/sbin; }
 
 # Prints the path of another program of this installation.
@@ -53,6 +57,7 @@ check_path_settings() {
   names='log-bin(-index)?|relay-log(-index|-info-file)?|master-info-file|log-tc|log-ddl-recovery'
   names="$names|innodb-(data-home-dir|data-file-path|log-group-home-dir|undo-directory|buffer-pool-filename)"
   names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory|innodb-temp-data-file-path"
+  names="$names|innodb-(directories|doublewrite-dir)"
   printf '%s\n' "$settings" | grep -E "^($names) .*(/|\.\.)" | while read -r name paths; do
     [ "$paths" != "$temporary/probe/" ] || continue
     printf '%s\n' "$paths" | tr ';' '\n' | while IFS= read -r path; do
@@ -61,6 +66,44 @@ check_path_settings() {
                "copy any such files to $engine/data, then: $(suggest "$engine" "$volume") -- --$name=RELATIVE_PATH"
     done
   done
+}
+
+# check_import PROGRAM: the program prepares this engine's backups.
+check_import() {
+  if grep -qsE '^backup_type = (full-backuped|incremental)' data/*backup_checkpoints; then
+    refuse "$engine/data is a backup that has not been prepared" \
+           "$(suggest run "$volume") -- $1 --prepare --target-dir=$engine/data"
+  fi
+  [ ! -e data/ibtmp1 ] ||
+    refuse "$engine/data was copied from a running or crashed server, so it may be inconsistent" \
+           "stop that server and copy again; if it is a prepared backup, or the source did not change during the copy: $(suggest run "$volume") -- rm $engine/data/ibtmp1"
+}
+
+# Prints the end of the configuration. A copy's log and address have no neutral value.
+clone_and_option_lines() {
+  if $is_clone || [ -e detached ]; then
+    printf '%s\n' "$clone_settings" | sed -E '/^(log-error|admin-address)=/d; s/^/loose-/'
+  fi
+  option_lines
+  [ ! -e detached ] || sed -En "s/^($remote_engines)\$/loose-plugin-&=OFF/p" detached
+}
+
+# attach_engine OPTION: a saved option does not count. It is the parent's, or from before a reset or
+# backtrack, which has pointed the tables at the parent's servers again.
+attach_engine() {
+  if $cloned || [ -z "$(option_lines "$1")" ] || ! grep -qsxF -- "${1#plugin-}" detached; then return; fi
+  if [ "$backtracks" = 0 ]; then store detached "$(grep -vxF -- "${1#plugin-}" detached)"; else report_engines ''; fi
+}
+
+# report_engines DETAILS: an option that is saved already would change nothing, hence FORCE.
+report_engines() {
+  flags=''
+  while read -r name; do
+    if option_lines "plugin-$name" | grep -q '="ON"$'; then state=FORCE; else state=ON; fi
+    [ -z "$name" ] || flags="$flags --plugin-$name=$state"
+  done <detached
+  [ -z "$flags" ] ||
+    notice "turned off the storage engines that reach outside the volume$1; check where they point, then attach them: $(suggest "$engine" "$volume") --$flags"
 }
 
 # A copied index may list the source's binary or relay logs, which PURGE would delete.
@@ -100,7 +143,7 @@ report_durability() {
 
 report_exposure() {
   address=$(setting bind-address)
-  warn_bypassed bind-address "${address:-*}"
+  keep_addresses bind-address "${address:-*}"
   if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
     warn_exposed bind-address "${address:-*}"
   fi
@@ -120,14 +163,29 @@ recover_upgrade() {
 
 private_client() { as_user "$(tool "$client")" --no-defaults --socket="$private/socket" --user=root --default-character-set=utf8mb4 "$@"; }
 
-# with_private_server COMMAND...: the server checks no passwords, and runs no events or replication.
+# Prints the configuration so that the server skips the options that it does not know.
+loose_config() {
+  # shellcheck disable=SC2016 # a program of awk
+  as_user awk 'function loosen() { sub(/^[ \t]+/, ""); print ($0 ~ /^[A-Za-z]/ ? "loose-" : "") $0 }
+    /^!include / { while ((getline <"data/my.cnf") > 0) loosen(); next }
+    { loosen() }' hexad.cnf
+}
+
+# with_private_server COMMAND...: the server checks no passwords, and runs no events or replication. It
+# also lacks the plugins of mysql.plugin, and so their options; but an unknown option must fail an upgrade.
 with_private_server() {
   [ -x "$(tool "$client")" ] ||
     refuse "this step needs the client $(tool "$client")" "install the client's package beside the server"
   open_private
   as_user truncate -s 0 "$temporary/init.sql"
+  if [ "$version" = "$data_version" ]; then
+    private_config=$temporary/private/my.cnf
+    loose_config | (umask 077 && as_user tee "$private_config" >/dev/null)
+  fi
+  # shellcheck disable=SC2086 # one argument per option
   run_server become --skip-networking --skip-grant-tables --socket="$private/socket" --event-scheduler=DISABLED \
-             --loose-skip-slave-start --loose-skip-replica-start &
+             --loose-skip-slave-start --loose-skip-replica-start $private_options &
+  private_config=''
   echo "the server exited; see $(suggest logs "$volume")" >"$recipe_dir/errors"
   await_private private_client -e 'DO 1' || return 1
   result=0
@@ -144,10 +202,32 @@ upgrade_data() {
   rm upgrade
 }
 
-# Loading the privileges enables statements for accounts. The client would roll back an open transaction
-# without an error, but SET TRANSACTION fails in one.
-feed_sql_file() {
-  { cat "$1" && printf '\n;\nSET TRANSACTION READ WRITE;\n'; } |
-    private_client --init-command='FLUSH LOCAL PRIVILEGES' --skip-reconnect
+# Hexad's own statements work under any global settings, and stay out of the binary log.
+own_session="SET sql_log_bin = 0, sql_mode = '', sql_safe_updates = 0, sql_big_selects = 1, autocommit = 1,
+  sql_select_limit = 18446744073709551615; SET SESSION TRANSACTION READ WRITE;"
+query() { printf '%s\n' "$own_session $1" | private_client --batch --skip-column-names --raw --binary-mode; }
+# run_generated SQL: runs the statements that a query returns.
+run_generated() { generated=$(query "$1") && query "$generated"; }
+# sql_name EXPRESSION: prints the arguments of CONCAT that quote it as an identifier.
+sql_name() { printf "'\`', REPLACE(%s, '\`', '\`\`'), '\`'" "$1"; }
+
+# A private server's findings are files in $results, with a name on each line.
+clear_results() {
+  results=$recipe_dir/results
+  rm -rf "$results"
+  mkdir "$results"
 }
-run_sql_file() { with_private_server feed_sql_file "$1" || fail_init_script; }
+list_results() {
+  awk 'NR <= 20 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 20) printf " and %d more", NR - 20 }' "$results/$1"
+}
+# report FILE WHAT [NEXT]: says nothing if the file is empty.
+report() { [ ! -s "$results/$1" ] || notice "$2: $(list_results "$1")${3:+; $3}"; }
+
+# The end of leave_parent.
+finish_detaching() {
+  store detached "$(cat "$results/engines")"
+  report events 'disabled scheduled events' 'to run one here: ALTER EVENT name ENABLE'
+  [ -s "$results/engines" ] || return 0
+  tables=$(list_results tables) servers=$(list_results servers)
+  report_engines "${tables:+, for the tables $tables}${servers:+, with the servers $servers}"
+}

@@ -36,27 +36,29 @@ comment_out() {
 }
 
 # single_user SQL [OPTION...]: recovers the data and runs SQL, with no listener, archiver or worker.
-# Either database may have been dropped.
+# It uses $only_database if that is set. Either of the usual two may have been dropped.
 single_user() {
   sql=$1
   shift
   [ -z "$(find data/pg_tblspc/ -mindepth 1 -maxdepth 1 -type d)" ] ||
     set -- "$@" -c allow_in_place_tablespaces=on
-  for database in template1 postgres; do
+  for database in "${only_database:-template1}" "${only_database:-postgres}"; do
     if printf '%s\n' "$sql" | as_user "$programs/postgres" --single -D "$PWD/data" "$@" \
          -c config_file="$PWD/hexad.conf" -c exit_on_error=on -c fsync=on \
          -c full_page_writes=on -c synchronous_commit=local -c default_transaction_read_only=off \
-         -c statement_timeout=0 -c search_path=pg_catalog -c log_destination=stderr "$database"; then
+         -c statement_timeout=0 -c search_path=pg_catalog -c log_destination=stderr -- "$database"; then
       return
     fi
   done
   return 1
 }
 
+forget_previous_data() { rm -f clone.conf inherited-subscriptions base-timeline full-pages.conf port superuser; }
+
 # C.UTF-8 sorts the same on every machine, so indexes survive a new libc. With checksums a page is
 # written from a private copy, which the kernel sends in one request.
 make_data() {
-  rm -f clone.conf inherited-subscriptions base-timeline
+  forget_previous_data
   as_user "$programs/initdb" --pgdata="$PWD/$1" --username=postgres --auth=trust \
           --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync
 }
@@ -76,7 +78,7 @@ adopt_data() {
   [ -e data/postgresql.conf ] || [ -n "$(option_lines config_file)" ] ||
     refuse "postgres/data has no postgresql.conf; Debian keeps it in /etc/postgresql" \
            "$(suggest run "$volume") -- cp -RL /etc/postgresql/$version/main/. postgres/data"
-  rm -f clone.conf inherited-subscriptions base-timeline
+  forget_previous_data
   comment_out 'data_directory|external_pid_file|stats_temp_directory'
   comment_out 'port|listen_addresses|unix_socket_directories|logging_collector' postgresql.auto.conf
   configure
@@ -115,50 +117,26 @@ drop_slots() {
   as_user find data/pg_replslot/ -mindepth 1 -delete
 }
 
-# clone.conf masks the parent's postgresql.conf, also after ALTER SYSTEM RESET. It leaves out settings
-# that this version lacks, and external_pid_file, which has no neutral value.
-leave_parent() {
-  drop_slots "which belong to the parent"
-  comment_out "$(printf '%s\n' "$clone_names" | paste -sd '|')" postgresql.auto.conf
-  comment_out external_pid_file
-  store_clone_settings "$clone_settings"
-  store inherited-subscriptions ''
-}
-
-store_clone_settings() {
-  known=$(as_user "$programs/postgres" --describe-config | cut -f 1 | sed '/^external_pid_file$/d; s/.*/^& =/')
-  store clone.conf "$(printf '%s\n' "$1" | grep "$known")"
-}
-
-# A new value replaces that of ALTER SYSTEM, but only after PostgreSQL has accepted it.
-change_option() {
-  lines=$(option_lines "$1")
-  if [ -z "$lines" ] || [ "$1" = config_file ]; then return; fi
-  store option.conf "$lines"
-  as_user "$programs/postgres" -C port -D "$temporary" -c config_file="$PWD/option.conf" \
-          >/dev/null 2>"$recipe_dir/errors" ||
-    refuse "the option $1 is invalid: $(errors)" "$(suggest postgres "$volume") -- -c $1=VALUE"
-  rm option.conf
-  comment_out "$(printf '%s' "$1" | sed 's/[.$]/[&]/g')" postgresql.auto.conf
-}
-
 # Later lines win, and postgresql.auto.conf is read last. The file is outside data/, so that
 # pg_basebackup does not carry full_page_writes=off to an ordinary disk.
-configure() {
+print_configuration() {
   main_file=$(option_lines config_file | tail -n 1)
-  store hexad.conf "$(
-    printf '%s\n' '# Generated at each start. Use ALTER SYSTEM or data/postgresql.conf.' "$defaults"
-    [ "${version%%.*}" -lt 14 ] ||
-      printf '%s\n' 'recovery_init_sync_method = syncfs' 'maintenance_io_concurrency = 64'
-    [ -z "$replicas" ] || [ "${version%%.*}" -lt 13 ] || echo 'max_slot_wal_keep_size = 4GB'
-    # Replicas read this file. A conflicting query must be cancelled before --max-lag closes all sessions.
-    [ -z "$replicas" ] || echo 'max_standby_streaming_delay = 10s'
-    printf '%s\n' "${main_file:-include 'data/postgresql.conf'}"
-    printf '%s\n' "$defaults" | grep -E '^(listen_addresses|unix_socket_directories|logging_collector) '
-    [ ! -f clone.conf ] || echo "include 'clone.conf'"
-    option_lines | sed "/^include '/d"
-    echo "port = $port"
-  )"
+  printf '%s\n' '# Generated at each start. Use ALTER SYSTEM or data/postgresql.conf.' "$defaults"
+  [ "${version%%.*}" -lt 14 ] ||
+    printf '%s\n' 'recovery_init_sync_method = syncfs' 'maintenance_io_concurrency = 64'
+  [ -z "$replicas" ] || [ "${version%%.*}" -lt 13 ] || echo 'max_slot_wal_keep_size = 4GB'
+  # Replicas read this file. A conflicting query must be cancelled before --max-lag closes all sessions.
+  [ -z "$replicas" ] || echo 'max_standby_streaming_delay = 10s'
+  [ ! -f full-pages.conf ] || echo "include_if_exists 'full-pages.conf'"
+  printf '%s\n' "${main_file:-include 'data/postgresql.conf'}"
+  printf '%s\n' "$defaults" | grep -E '^(listen_addresses|unix_socket_directories|logging_collector) '
+  [ ! -f clone.conf ] || echo "include 'clone.conf'"
+  option_lines | sed "/^include '/d"
+  echo "port = $port"
+}
+
+configure() {
+  store hexad.conf "$(print_configuration)"
   if $resumed; then return; fi
   directory=$(setting data_directory 2>"$recipe_dir/errors") ||
     refuse "its configuration is invalid: $(errors)" \
@@ -178,6 +156,8 @@ drop_surplus_slots() {
 
 # A volume has one writer, so postmaster.pid is always stale.
 prepare() {
+  [ -f port ] || find_last_port
+  [ -f full-pages.conf ] || watch_for_backups
   drop_surplus_slots
   as_user rm -rf data/postmaster.pid data/base/pgsql_tmp
   as_user ln -sr "$temporary" data/base/pgsql_tmp
@@ -185,7 +165,7 @@ prepare() {
   configure
   if in_recovery; then return; fi
   if $imported || [ ! -f lineage ]; then replay_tablespaces; fi
-  if [ -e inherited-subscriptions ]; then detach_subscriptions; fi
+  if [ -e inherited-subscriptions ]; then detach_databases; fi
 }
 
 # Prints "OID LOCATION" for each CREATE TABLESPACE that recovery will replay, outer directories first.
@@ -241,13 +221,6 @@ update_subscriptions() {
   [ -z "$names" ] || notice "$message: $names"
 }
 
-# Without a slot name, DROP SUBSCRIPTION still connects to drop the slots of unfinished table copies.
-detach_subscriptions() {
-  update_subscriptions "SET subenabled = false, subslotname = NULL, subconninfo = 'host=/detached'" \
-                       "disabled subscriptions and detached them from the parent's slots"
-  rm inherited-subscriptions
-}
-
 # Logical replication ignores timelines: both directions would skip changes without an error.
 # A server in recovery writes no WAL of its own, and with wal_level=minimal nobody reads it.
 leave_history() {
@@ -263,6 +236,8 @@ leave_history() {
   update_subscriptions "SET subenabled = false WHERE subenabled" \
     "disabled subscriptions, whose publishers will not resend what the backtrack removed" "$@"
   [ $# = 0 ] || finish_timeline
+  ! has_prepared_transactions ||
+    notice "the transactions in pg_prepared_xacts were open at the target, and hold their locks until you finish them"
   report_synchronous_standbys
 }
 
@@ -329,9 +304,11 @@ local postgres postgres scram-sha-256'
 
 # Only a rule for loopback may do without TLS or a password.
 report_exposure() {
-  [ -n "$(option_lines listen_addresses)" ] ||
-    grep -qsi '^listen_addresses' data/postgresql.auto.conf || return 0
-  [ -z "$replicas" ] || warn_bypassed listen_addresses "$(setting listen_addresses)"
+  if [ -z "$(option_lines listen_addresses)" ] && ! grep -qsi '^listen_addresses' data/postgresql.auto.conf; then
+    keep_addresses listen_addresses 127.0.0.1
+    return
+  fi
+  [ "$public_port" = 0 ] || keep_addresses listen_addresses "$(setting listen_addresses)"
   if as_user grep -E '^[[:space:]]*host' "$(setting hba_file)" |
      grep -Ev '[[:space:]](127\.[0-9./]+|::1/128|localhost|reject)([[:space:]]|$)' |
      grep -Eq '^[[:space:]]*host(nossl|nogssenc)?[[:space:]]|[[:space:]]trust([[:space:]]|$)'; then
@@ -354,13 +331,20 @@ serve() {
     notice "ALTER SYSTEM SET port is ignored; use $(suggest postgres "$volume" --port PORT)"
   fi
   if [ -e inherited-subscriptions ]; then
-    notice "this clone is in recovery; after promoting it, restart it to detach its subscriptions"
-    set -- "$@" -c max_logical_replication_workers=0
+    notice "this clone is in recovery, and runs no subscriptions or jobs; after promoting it, restart it to detach them"
+    set -- "$@" -c max_logical_replication_workers=0 -c cron.max_running_jobs=0
+    if [ -z "$(setting primary_conninfo)" ]; then
+      notice "it opens no connections until then, or until it is restarted with a primary_conninfo"
+      export PGSERVICE=hexad-detached
+    fi
     # Archive recovery requires a command. The parent's is gone, so it ends at the clone's own WAL.
     if [ ! -e data/standby.signal ] && [ -z "$(setting restore_command)" ]; then
       set -- "$@" -c restore_command=false
     fi
   fi
+  choose_full_page_writes
+  choose_superuser
+  move_cron_jobs
   prepare_pool
   if [ -n "$access" ]; then
     set_password
@@ -373,6 +357,7 @@ serve() {
   else
     case $options in *"hexad.hba$tab"*) notice "hexad.hba applies only on hosts; here, set hba_file" ;; esac
     report_exposure
+    link_postgres_sockets
   fi
   give_way
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" "$@"

@@ -44,13 +44,46 @@ abandon_upgrade() {
   fail_upgrade "failed: $reason"
 }
 
-# make_new_data INITDB_OPTION...: with the configuration and certificates, which pg_upgrade leaves behind.
+# The entries of a data directory that belong to one version or one run of PostgreSQL.
+postgres_entries='PG_VERSION|base|global|postmaster[.](pid|opts)|current_logfiles|backup_manifest'
+postgres_entries="$postgres_entries|(backup_label|tablespace_map)([.]old)?|pg_upgrade_output[.]d|pg_(commit_ts|dynshmem"
+postgres_entries="$postgres_entries|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
+
+# make_new_data INITDB_OPTION...: with all other entries, such as settings and logs, which pg_upgrade leaves behind.
 make_new_data() {
   as_user "$programs/initdb" --pgdata="$PWD/upgrade/new" --username="$superuser" --auth=trust --encoding=UTF8 \
           --locale=C.UTF-8 --no-sync "$@" >/dev/null &&
-    as_user find data/ -mindepth 1 -maxdepth 1 -regextype egrep \( -name '*.conf' -o \
-            ! -regex 'data/(PG_VERSION|base|global|log|pg_.*|postmaster\..*|backup_.*|current_logfiles)' \) \
+    as_user find data/ -mindepth 1 -maxdepth 1 -regextype egrep ! -regex "data/($postgres_entries)" \
             -exec cp -RPp -t upgrade/new {} +
+}
+
+# continue_timeline WAL_FILE: pg_upgrade continues the numbers of the WAL segments, but on the timeline of
+# the new data. On timeline 1, a later backtrack would reuse names that are in the archive.
+continue_timeline() { as_user "$programs/pg_resetwal" -l "$1" upgrade/new >/dev/null; }
+
+# After pg_upgrade, because until then the new data's WAL may be before the start of its timeline.
+copy_history() {
+  as_user find data/pg_wal/ -maxdepth 1 \( -name '*.history' -o -path "$backup_marker" \) \
+          -exec cp -p -t upgrade/new/pg_wal {} +
+}
+
+# pg_upgrade would keep them, but not the states of their tables, and so their workers would apply nothing.
+refuse_subscriptions() {
+  rows=$(single_user 'SELECT subname FROM pg_subscription')
+  names=$(printf '%s\n' "$rows" | sed -n 's/.*subname = "\(.*\)".*/\1/p' | paste -sd ' ')
+  [ -z "$names" ] ||
+    fail_upgrade "would make these subscriptions skip all rows: $names; drop them first, and afterwards empty their tables and create them anew"
+}
+
+# pg_upgrade keeps only logical slots, and only from version 17 on.
+report_dropped_slots() {
+  slots=''
+  for path in data/pg_replslot/*; do
+    name=${path##*/}
+    case $name in hexad_replica_*) continue ;; esac
+    [ ! -e "$path" ] || [ -e "upgrade/new/pg_replslot/$name" ] || slots="$slots $name"
+  done
+  [ -z "$slots" ] || notice "dropped replication slots, which pg_upgrade does not keep:$slots"
 }
 
 # While it is empty. pg_upgrade would not notice rules or certificates that the new version rejects.
@@ -75,7 +108,10 @@ upgrade_data() {
   if [ -L data ] || [ -n "$(find data/pg_tblspc/ -mindepth 1 -print -quit)" ]; then
     fail_upgrade "is not possible with tablespaces; move their tables to pg_default, and drop them"
   fi
+  unarchived=$(find data/pg_wal/archive_status/ -name '*.ready' | wc -l)
   prepare_private
+  [ "${data_version%%.*}" -ge 17 ] || refuse_subscriptions
+  wal_file=$(control "Latest checkpoint's REDO WAL file")
   set -- --wal-segsize=$(($(control 'Bytes per WAL segment') >> 20))
   if [ "$(control 'Data page checksum version')" != 0 ]; then
     set -- "$@" --data-checksums
@@ -87,12 +123,11 @@ upgrade_data() {
   [ ! -f clone.conf ] || store_clone_settings "$(cat clone.conf)"
   mkdir upgrade
   install -d -m 700 ${user:+-o "$user" -g "$group"} upgrade/new
-  { make_new_data "$@" && try_new_data; } >"$recipe_dir/errors" 2>&1 || abandon_upgrade
-  link_data >"$recipe_dir/errors" 2>&1 || abandon_upgrade
-  if [ "${data_version%%.*}" -lt 17 ]; then
-    slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 ! -name 'hexad_replica_*' -printf ' %f')
-    notice "any subscription would now skip its rows, so create it anew${slots:+; the upgrade drops the replication slots$slots}"
-  fi
+  { make_new_data "$@" && continue_timeline "$wal_file" && try_new_data; } >"$recipe_dir/errors" 2>&1 ||
+    abandon_upgrade
+  { link_data && copy_history; } >"$recipe_dir/errors" 2>&1 || abandon_upgrade
+  report_dropped_slots
+  [ "$unarchived" = 0 ] || notice "dropped WAL files that were not archived yet: $unarchived"
   cp -p lineage upgrade/lineage
   mv -T data upgrade/old
   mv -T upgrade/new data
@@ -101,15 +136,21 @@ upgrade_data() {
   rm -r upgraded
   record_version
   prepare
+  [ "$(setting archive_mode)" = off ] ||
+    notice "the WAL archive continues with a new database system, which earlier base backups cannot replay; take a new one"
   exec 8<&-
 }
 
 # Errors are terse, and stay out of the log, because their details would show rows and passwords.
 run_sql_file() {
   prepare_private
+  if has_prepared_transactions; then
+    take_inventory
+    roll_back_prepared "whose rows --init-sql could not mask"
+  fi
   # shellcheck disable=SC2086 # one argument per word
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" -c port="$port" $private_options \
-         -c log_min_messages=log -c log_min_error_statement=panic -c full_page_writes=on &
+         -c log_min_messages=log -c log_min_error_statement=panic -c full_page_writes=on -c autovacuum=off &
   await_postgres
   result=0
   as_user env PGCLIENTENCODING=UTF8 "$programs/psql" --host="$private" --port="$port" --username="$superuser" \
@@ -118,6 +159,11 @@ run_sql_file() {
   stop_private INT
   exec 8<&-
   [ "$result" = 0 ] || fail_init_script
+  if has_prepared_transactions; then
+    echo 'it lacks a COMMIT PREPARED' >"$recipe_dir/errors"
+    fail_init_script
+  fi
+  replace_statistics
 }
 # psql would roll it back without an error.
 no_open_transaction="DO 'BEGIN IF txid_current_if_assigned() IS NOT NULL THEN RAISE ''it lacks a COMMIT''; END IF; END'"

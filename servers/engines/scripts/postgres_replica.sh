@@ -21,8 +21,16 @@ prepare_standby() {
   store replica.pgpass "*:*:*:*:$(printf '%s' "$primary_password" | sed 's/[:\\]/\\&/g')"
 }
 
+# A standby refuses limits below its primary's. The files may have values that wait for a restart, while
+# pg_control has those in use.
+primary_limits() {
+  as_user "$programs/pg_controldata" data |
+    sed -n 's/_xacts /_transactions /; s/_xact /_transaction /; s/^\(max_[a-z_]*\|wal_level\) setting: */\1=/p'
+}
+
 # Only restartpoints delete the standby's WAL, so they are frequent.
 # wal_sender_timeout: the primary's shutdown waits for a frozen standby until then.
+# update_process_title: the primary's supervisor would take it for a user's standby (wal_watch.h).
 serve_replica() {
   imported=false
   enter_volume
@@ -30,7 +38,8 @@ serve_replica() {
   own_data
   prepare_standby
   conninfo="host=$primary_host port=$primary_port user=$(conninfo_value "$primary_user") application_name=$slot"
-  conninfo="$conninfo passfile=../replica.pgpass gssencmode=disable options=--wal_sender_timeout=5s"
+  conninfo="$conninfo passfile=../replica.pgpass gssencmode=disable"
+  conninfo="$conninfo options='--wal_sender_timeout=5s --update_process_title=off'"
   set -- -c primary_conninfo="$conninfo${access:+ channel_binding=require}"
   pins=
   if [ -n "$access" ]; then
@@ -40,7 +49,8 @@ serve_replica() {
   set -f
   [ "$version" -ge 15 ] || set -- "$@" -c stats_temp_directory=pg_stat_tmp
   [ "$version" -ge 16 ] || set -- "$@" -c promote_trigger_file=
-  for pin in $pins port=$port listen_addresses=127.0.0.1 unix_socket_directories= external_pid_file=replica.pid \
+  limits=$(primary_limits)
+  for pin in $pins $limits port=$port listen_addresses=127.0.0.1 unix_socket_directories= external_pid_file=replica.pid \
       cluster_name=$slot logging_collector=off log_destination=stderr \
       primary_slot_name=$slot hot_standby=on hot_standby_feedback=on wal_retrieve_retry_interval=100ms \
       wal_receiver_status_interval=1s recovery_min_apply_delay=0 recovery_target_timeline=current \

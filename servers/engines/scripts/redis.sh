@@ -145,6 +145,7 @@ find_programs() {
   fi
   [ -z "$(option_lines include)" ] || expand_includes
   [ -z "$options" ] || validate "$options"
+  keep_promotion
 }
 
 make_data() { :; }
@@ -162,23 +163,16 @@ adopt_data() {
 
 leave_parent() {
   load_config
-  [ -z "$(lines_of replicaof)" ] || notice "this clone does not follow its parent's master"
+  detached=$(printf '%s\n' "$clone_names" | while IFS= read -r name; do
+    [ -z "$(lines_of "$name")" ] || [ -n "$(option_lines "$name")" ] || echo "$name"
+  done | paste -sd ' ')
+  [ -z "$detached" ] ||
+    notice "this clone does not use its parent's $detached; to set one again: $(suggest redis "$volume") -- --SETTING VALUE"
   nodes=$(setting cluster-config-file nodes.conf)
   (cd data && if inside_volume "$nodes"; then as_user rm -f -- "$nodes"; fi)
+  # A copied directory keeps its group's id. Nodes that were added to the group belong to the original.
+  [ ! -f data/shard-nodes.conf ] || as_user sed -Ei '/^(vars |0{20})/!d' data/shard-nodes.conf
   config=$(printf '%s\n' "$config" | without "$(printf '%s\n' "$clone_names" | paste -sd '|')")
-  save_config
-}
-
-change_option() {
-  load_config
-  set_lines "$1" "$(option_lines "$1")"
-  # CONFIG REWRITE stores the default user's password in a rule, which overrides requirepass.
-  rule=$(lines_of 'user default')
-  if [ "$1" = requirepass ] && [ -n "$rule" ] && [ -z "$(option_lines 'user default')" ]; then
-    password=$(lines_of requirepass | tail -n 1 | arguments | sed -E "s/^[\"']?/&>/")
-    [ -n "$(setting requirepass)" ] || password=nopass
-    set_lines 'user default' "${rule%% resetpass *} resetpass $password"
-  fi
   save_config
 }
 
@@ -265,7 +259,7 @@ drop_access_settings() {
 
 prepare() {
   load_config
-  config=$(printf '%s\n' "$config" | without 'dir|port|daemonize|supervised')
+  config=$(printf '%s\n' "$config" | without "dir|port|daemonize|supervised|user $pause_user")
   edit="edit redis/data/redis.conf: $(suggest run "$volume") -- sh"
   [ -z "$(lines_of include)" ] ||
     refuse "redis/data/redis.conf has an include, which could override where and how data is stored" \
@@ -328,7 +322,7 @@ tls-protocols 'TLSv1.2 TLSv1.3'
 tls-ciphers HIGH:!aNULL"
 }
 
-serve_with_tls() {
+check_access_settings() {
   ! setting cluster-enabled | grep -iqx yes ||
     refuse "cluster-enabled is set, but the bus of a Redis Cluster takes no password" \
            "$(suggest redis "$volume") -- --cluster-enabled no"
@@ -338,6 +332,10 @@ serve_with_tls() {
              "$(suggest redis "$volume") -- --$name no"
     fi
   done
+}
+
+serve_with_tls() {
+  check_access_settings
   report_pinned "$access_names"
   lock_passwordless_users
   store_access redis.conf "$(tls_settings)
@@ -350,6 +348,10 @@ user $supervisor on $token_hash +@admin +@connection"
 }
 
 serve() {
+  # Redis could start without a write quorum, and would run the writes of clients that then give up.
+  # They wait at the endpoint instead, as for the other engines.
+  [ -z "$replicas" ] || sync volume
+  watch_for_promotion
   # By default, each new replica would wait for 5 s.
   if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
     set -- --repl-diskless-sync-delay 0
@@ -367,7 +369,11 @@ serve() {
   fi
   address=$(setting bind '*' | tr -d \")
   warn_exposed bind "$address"
-  warn_bypassed bind "$address"
+  keep_addresses bind "$address"
+  # Redis takes users from only one place.
+  if [ -n "$pause_hash" ] && [ -z "$(setting aclfile)" ]; then
+    set -- "$@" --user "$pause_user" on "$pause_hash" +info +config
+  fi
   cd data
   become "$tools-server" ./redis.conf --port "$port" "$@"
 }

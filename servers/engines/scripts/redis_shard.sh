@@ -39,6 +39,8 @@ prepare_shard() {
   store shard-nodes.conf "$(printf '%s\n' "$nodes" | update_nodes)"
   mv -T shard-nodes.conf data/shard-nodes.conf
   shard_options="--cluster-enabled yes --cluster-config-file shard-nodes.conf --cluster-port $bus_port"
+  # Otherwise a shard that gives away its last slot becomes a replica, and can take none back.
+  shard_options="$shard_options --cluster-allow-replica-migration no"
   # The other shards keep serving while one restarts.
   [ -n "$(setting cluster-require-full-coverage)" ] || shard_options="$shard_options --cluster-require-full-coverage no"
   [ -n "$(setting cluster-node-timeout)" ] || shard_options="$shard_options --cluster-node-timeout 30000"
@@ -56,6 +58,6 @@ prepare_shard() {
 
 # CONFIG REWRITE stores them in the volume.
 drop_shard_settings() {
-  names='cluster-(enabled|config-file|port|announce-.*|preferred-endpoint-type)'
+  names='cluster-(enabled|config-file|port|allow-replica-migration|announce-.*|preferred-endpoint-type)'
   config=$(printf '%s\n' "$config" | without "$names|tls-(cluster|ca-cert-(file|dir)|client-(cert|key)-file)")
 }

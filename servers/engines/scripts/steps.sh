@@ -109,6 +109,7 @@ classify_data() {
       imported=true cloned=$is_clone
     fi
   fi
+  [ -z "$copy_id" ] || [ -e "copy-$copy_id" ] || cloned=true resumed=false
   for lsn in $backtrack_lsns; do
     [ "$lsn" -le "$known_backtrack" ] || backtracks=$((backtracks + 1))
   done
@@ -123,37 +124,21 @@ own_data() {
   if $imported; then chmod 700 data; fi
 }
 
-# An option is applied once, so that the engine's own commands can change the setting afterwards.
-# Names are marked first: if the start fails, the next one applies them again, whatever its options.
-apply_options() {
-  applied='' repeated=$recipe_dir/repeated
-  [ ! -f options ] || applied=$(cat options)
-  if [ "$applied" = "$options" ] && [ ! -s "$repeated" ] && ! $cloned && ! $imported; then return; fi
-  changed=$({
-    { printf '%s\n' "$applied" | sort -u; printf '%s\n' "$options" | sort -u; } | sort | uniq -u
-    if $imported; then printf '%s\n' "$options"; fi
-    if [ -s "$repeated" ]; then printf '%s\n' "$options" | grep -xFf "$repeated" || [ $? = 1 ]; fi
-    if $cloned; then printf '%s\n' "$options" | cut -f 1 | grep -xF "$clone_names" || [ $? = 1 ]; fi
-  } | cut -f 1 | sort -u)
-  store options "$(printf '%s\n' "$applied" "$changed")"
-  printf '%s\n' "$changed" | while IFS= read -r option; do
-    [ -z "$option" ] || change_option "$option" </dev/null
-  done
-  store options "$options"
-  if [ -s "$repeated" ]; then
-    sync options
-    rm "$repeated"
-    sync "$recipe_dir"
-  fi
-}
-
 if [ -n "$primary_port" ]; then serve_replica; fi
+case $task in check | reload) server_dir=${recipe_dir%/*} ;; *) server_dir=$recipe_dir ;; esac
 {
   read -r timeline is_clone just_backtracked backtrack_lsns
   read -r family || family=$timeline
-} <"$recipe_dir/lineage"
+} <"$server_dir/lineage"
+# A copied cluster directory keeps its timelines (launcher/servers/clones/copied_directory.h).
+copy_id=''
+if [ -f "$server_dir/copy" ]; then
+  read -r copy_id <"$server_dir/copy"
+  is_clone=true
+fi
 last_backtrack=${backtrack_lsns##* }
 last_backtrack=${last_backtrack:-0}
+case $task in check | reload) change_running_options ;; save-logins) exit_unless_served ;; esac
 # After a pause, the next epoch proves that nobody else has written. The last start's checks still hold.
 if [ -f "$recipe_dir/resume" ]; then
   read -r next_epoch epoch_file <"$recipe_dir/resume"
@@ -176,14 +161,23 @@ if $imported; then
   store imported ''
 fi
 [ ! -e imported ] || : >"$recipe_dir/imported"
+# A start that fails shows no notices, so those of a clone's first start wait in the volume.
+[ ! -f first-notices ] || cat first-notices >>"$recipe_dir/notices"
 if $cloned; then leave_parent; fi
+restore_login_rules
 apply_options
 prepare
 [ "$backtracks" = 0 ] || leave_history
+if $cloned && [ -s "$recipe_dir/notices" ]; then store first-notices "$(awk '!seen[$0]++' "$recipe_dir/notices")"; fi
+[ -z "$copy_id" ] || store "copy-$copy_id" ''
 record_version
 [ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
 store lineage "$timeline $last_backtrack $inode"
 store volume "$volume"
 run_upgrade
+report_version
+restore_passwords
+[ "$task" != save-logins ] || save_logins
 run_init_scripts
+[ ! -f first-notices ] || rm first-notices
 serve

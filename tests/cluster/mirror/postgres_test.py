@@ -3,6 +3,7 @@ import signal
 import socket
 
 from harness import PATIENCE_S, REFUSED, main
+from harness.case import now
 from harness.postgres import query, query_column
 from harness.servers import frozen
 from regions import MirrorTest
@@ -35,7 +36,7 @@ class PostgresTest(MirrorTest):
             switch = west.begin("mirror", "switch", "pg")
             self.read_until(switch, "stopping the server of east")
             self.assertIn("east is still the primary", self.interrupt(switch))
-        east.wait_for("a restart", lambda: (now := server_of(east))["state"] == "up" and now["pid"] != before["pid"])
+        east.wait_for("a restart", lambda: (new := server_of(east))["state"] == "up" and new["pid"] != before["pid"])
         query(url_of(before), "insert into t values (2)")
 
     def interrupt_after_demotion(self, east, west):
@@ -107,6 +108,23 @@ class PostgresTest(MirrorTest):
         self.interrupt_after_demotion(east, west)
         self.promote(east, west, self.switch(east, west))
         self.fail_back(east, west)
+
+    def test_a_switch_passes_on_a_backtrack_that_the_server_has_not_seen(self):
+        east, west = self.region("east"), self.region("west")
+        url = url_of(east.json("postgres", "pg"))
+        query(url, "select pg_create_physical_replication_slot('undone')", "create table t as select 1 n")
+        target = now()
+        query(url, "insert into t values (2)")
+        west.follow("pg", east)
+        east.hexad("postgres", "pg", "--stop")
+        east.hexad("backtrack", "pg", "--to", target)
+        east.hexad("run", "pg", "--", "touch", "other-writes")
+        url = url_of(west.json("mirror", "switch", "pg")["server"])
+        self.assertEqual([query_column(url, ROWS), query_column(url, SLOTS)], [[1], []])
+        url = url_of(east.json("mirror", "switch", "pg")["server"])
+        query(url, "select pg_create_physical_replication_slot('kept')")
+        url = url_of(west.json("mirror", "switch", "pg")["server"])  # each has seen its backtracks by now
+        self.assertEqual(query_column(url, SLOTS), ["kept"])
 
 
 if __name__ == "__main__":

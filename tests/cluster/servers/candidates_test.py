@@ -53,7 +53,8 @@ class CandidatesTest(HostedTest):
     def check_settings(self):
         self.assertIn("contain a password", self.hexad("redis", "--", "--masterauth", "x", code=USAGE))
         self.hexad("redis", "--", "--maxclients", "77")
-        self.assertIn("restoring the previous ones", self.hexad("redis", "--", "--maxclients", "many", code=FAILED))
+        self.assertIn("restoring the previous ones",
+                      self.hexad("redis", "--", "--appenddirname", "other", code=FAILED))
         self.assertEqual(self.redis("config", "get", "maxclients").split(), ["maxclients", "77"])
 
     def check_volume_commands(self):

@@ -39,6 +39,12 @@ class Shards(ShardCases, FeatureTest):
         super().setUp()
         self.start_all()
 
+    def test_doctor_reports_a_demoted_shard(self):
+        first, second = self.serve("pair", "--shards", "2")["shards"]
+        ask(second, "cluster", "flushslots")
+        self.assertEqual(ask(second, "cluster", "replicate", ask(first, "cluster", "myid")), "OK")
+        self.wait_for("the report", lambda: "pair-2 is a Redis replica" in self.attempt("doctor").stdout)
+
     def check_site(self):
         """A certificate of the cluster's own CA does not open the bus."""
         served = self.serve("carts")

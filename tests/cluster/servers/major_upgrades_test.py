@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 from full_disks_test import MIB, RESERVE, SmallDiskTest
-from harness import FAILED, USAGE, main
+from harness import FAILED, USAGE, main, run
 from harness.engines import install_or_skip, programs
 from harness.servers import SupervisedTest
 from printed_clients import ask
@@ -87,6 +87,75 @@ class Postgres(UpgradeCase, SupervisedTest):
         self.hexad("clone", "db", "rehearsal")
         self.assert_runs(self.new, self.json("postgres", "rehearsal", *self.upgrade[2:]))
         self.check_upgrade_and_undo()
+
+
+class PostgresFollowers(UpgradeCase, SupervisedTest):
+    def backtrack(self):
+        self.hexad("backtrack", "db", "--to", "now")
+        return self.archive_segment()
+
+    def archive_segment(self):
+        """Returns its timeline."""
+        segment = ask(self.served, "INSERT INTO app.u VALUES (1); SELECT pg_walfile_name(pg_switch_wal())")
+        self.wait_for(f"{segment} in the archive", (self.archive / segment).exists)
+        self.assertEqual(ask(self.served, "SELECT failed_count FROM pg_stat_archiver"), "0")
+        return int(segment[:8], 16)
+
+    def create_archived(self):
+        self.start()
+        self.create()
+        self.scratch.chmod(0o755)
+        self.archive = self.scratch / "archive"
+        self.archive.mkdir()
+        self.archive.chmod(0o777)
+        self.hexad("postgres", "db", "--", "--wal_level=logical", "--archive_mode=on",
+                   f"--archive_command=cp -n %p {self.archive}/%f; cmp %p {self.archive}/%f")
+        ask(self.served, "CREATE TABLE app.u (n int)")
+
+    def test_an_archive_a_subscription_and_the_users_files(self):
+        self.create_archived()
+        self.assertEqual(self.backtrack(), 2)
+        files = "log/old backup_monday pg_hba.conf.saved"
+        ask(self.served, f"COPY (SELECT) TO PROGRAM 'cat; mkdir log; touch {files}'")
+        ask(self.served, "CREATE SUBSCRIPTION feed CONNECTION '' PUBLICATION p WITH (connect=false, slot_name=NONE)")
+        self.assertIn("subscriptions skip all rows: feed", self.hexad(*self.upgrade, code=FAILED))
+        ask(self.served, "DROP SUBSCRIPTION feed")
+        output = self.hexad(*self.upgrade)
+        self.assertIn("the WAL archive continues with a new database system", output)
+        ask(self.served, f"COPY (SELECT) TO PROGRAM 'cat; ls {files}'")
+        self.assertEqual([self.archive_segment(), self.backtrack()], [2, 3])
+        run(programs(self.new) / "pg_basebackup", "-d", self.served["url"], "-c", "fast", "-N",
+            "-D", self.scratch / "backup")
+        self.hexad("backtrack", "db", "--to", re.search(r"backtrack db --to (\d+)", output)[1])
+        self.assert_runs(self.old)
+        self.assertEqual(self.archive_segment(), 4)
+
+    def test_a_short_timeline_and_unarchived_wal(self):
+        self.start()
+        self.create()
+        ask(self.served, "SELECT pg_switch_wal()")
+        self.hexad("backtrack", "db", "--to", "now")
+        self.hexad("postgres", "db", "--", "--archive_mode=on")
+        self.assertIn("dropped WAL files that were not archived yet", self.hexad(*self.upgrade))
+        self.assertEqual(ask(self.served, "SELECT timeline_id FROM pg_control_checkpoint()"), "2")
+
+    def test_slots_of_version_17(self):
+        self.old = "postgresql-17"
+        self.create_archived()
+        self.assertEqual(self.backtrack(), 2)
+        ask(self.served, "SELECT pg_create_physical_replication_slot('standby', true)")
+        ask(self.served, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+        self.assertRegex(self.hexad(*self.upgrade), r"(?m)pg_upgrade does not keep: standby$")
+        self.assertEqual(self.archive_segment(), 2)
+        self.assertIn("app.u: INSERT", ask(self.served, "SELECT pg_logical_slot_get_changes('changes', NULL, NULL)"))
+        ask(self.served, "ALTER SYSTEM SET max_slot_wal_keep_size = 0")
+        ask(self.served, "SELECT pg_reload_conf()")
+
+        def is_reported():
+            self.archive_segment()
+            ask(self.served, "CHECKPOINT")
+            return "has lost WAL or rows of replication slot changes" in self.attempt("doctor").stdout
+        self.wait_for("doctor to report the slot", is_reported)
 
 
 class FullDisks(UpgradeCase, SmallDiskTest):

@@ -45,7 +45,7 @@ class PoolTest(SupervisedTest):
                 self.assertIsNone(query(readers, "SELECT to_regclass('undone')"))
                 load.wait_for_commits()
             self.wait_for("readers on the replica", lambda: query(readers, "SELECT pg_is_in_recovery()"))
-            self.hexad("postgres", "db", "--replicas", "1", "--", "-c", "work_mem=5MB")
+            self.hexad("postgres", "db", "--replicas", "1", "--", "-c", "max_files_per_process=900")  # a restart
             if LONG:
                 self.hexad("restart", "db")
 

@@ -46,7 +46,7 @@ class PostgresTest(EngineCase):
         archive = self.server_directory("archive")
         self.shell("umask 077; PGDATESTYLE=German hexad postgres db -- -c work_mem=5MB -c archive_mode=on")
         self.serve("db")
-        self.assertEqual(self.show("db", "datestyle", "full_page_writes"), ["ISO, MDY", "off"])
+        self.assertEqual(self.show("db", "datestyle", "full_page_writes"), ["ISO, MDY", "on"])
         self.psql("db", f"alter system set archive_command = 'cp -n %p {archive}/%f; cmp %p {archive}/%f'")
         self.check_settings()
         error = self.psql("db", f"create tablespace t location '{self.server_directory('refused')}'", code=1)
@@ -55,13 +55,13 @@ class PostgresTest(EngineCase):
         self.check_clone_settings()
 
     def check_settings(self):
-        changes = ("full_page_writes = on", "max_wal_size = '4GB'", "work_mem = '6MB'", "fsync = off",
+        changes = ("full_page_writes = off", "max_wal_size = '4GB'", "work_mem = '6MB'", "fsync = off",
                    "lock_timeout = '1h'")
         self.psql("db", *(f"alter system set {change}" for change in changes))
         self.assertIn("max_wal_size", self.hexad("postgres", "db", "--", "-c", "max_wal_size=much", code=1))
         self.assertIn("with fsync=off", self.serve("db", "--", "--lock-timeout=2h", "--shared-preload-libraries="))
         self.assertEqual(self.show("db", "archive_mode", *(change.split()[0] for change in changes)),
-                         ["on", "on", "4GB", "6MB", "off", "2h"])
+                         ["on", "off", "4GB", "6MB", "off", "2h"])
         self.assertIn("already serves", self.serve("db", "--", "--lock-timeout=2h"))
         self.psql("db", "alter system reset fsync", "alter system set lock_timeout = '3h'")
         self.serve("db", "--", "--lock-timeout=2h")

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Redis's settings, clones, backtracks and imports (docs/guides/mariadb-redis.md), and what other users can read."""
+import os
 import secrets
+import signal
 import subprocess
 
 from engine_case import EngineCase
@@ -21,6 +23,20 @@ class RedisTest(EngineCase):
     def test_redis(self):
         self.concurrently(self.check_settings, self.check_import_and_replication)
         self.check_privacy()
+        self.check_acl_save_survives_the_mount()
+
+    def check_acl_save_survives_the_mount(self):
+        self.serve("acl")
+        self.hexad("redis", "acl", "--stop")
+        self.edit("acl", "cd redis/data; touch users.acl; chown --reference=. users.acl")
+        self.serve("acl", "--", "--aclfile", "users.acl")
+        mount = self.cluster.volume("acl")["server"]["pid"]
+        self.redis("acl", "acl setuser alice")
+        self.assertEqual(self.redis("acl", "acl save"), "OK")
+        os.kill(mount, signal.SIGKILL)
+        self.wait_for("a new mount", lambda: self.cluster.volume("acl")["server"]["pid"] != mount)
+        self.serve("acl")
+        self.assertIn("alice", self.redis("acl", "acl users"))
 
     def check_settings(self):
         self.check_included_file()
@@ -128,10 +144,16 @@ class RedisTest(EngineCase):
 
     def check_clone_and_promotion(self):
         self.hexad("clone", "replica", "dev")
-        self.serve("dev")
+        self.assertIn("does not use its parent's replicaof", self.serve("dev"))
         self.assertEqual(self.redis("dev", "incr k"), "2")
+        self.hexad("kill", "replica")
+        self.serve("replica")
+        self.assertIn("role:slave", self.redis("replica", "info replication"))
+        self.wait_for("its log", lambda: self.hexad("logs", "replica").count("Connecting to MASTER") > 0)
+        self.wait_for("its resync", lambda: "master_link_status:up" in self.redis("replica", "info replication"))
+        self.wait_for_replica("1")
         target = now()
-        for command in ("replicaof no one", "config rewrite", "set k 42"):
+        for command in ("replicaof no one", "set k 42"):
             self.assertEqual(self.redis("replica", command), "OK")
         self.hexad("kill", "replica")
         self.serve("replica")

@@ -167,6 +167,7 @@ class Local(RedisCases, MaskCases):
             end(False)
             self.assertEqual(clone.wait(), 0)
         self.assertEqual(self.email(self.serve("postgres", "pr")), "masked")
+        self.hexad("postgres", "pr", "--", "-c", "work_mem=5MB")
         # These fail after they have stored the SQL; the reset also after it has dropped the data.
         self.hexad("postgres", "--stop")  # its supervisor would replace a paused mount
         (self.scratch / "files").mkdir()
@@ -177,6 +178,7 @@ class Local(RedisCases, MaskCases):
         self.hexad("resume", "postgres")
         self.assertFalse({"pr", "failed"} & self.volumes())
         self.assertEqual(self.email(self.serve("clone", "postgres", "pr", "--if-missing", "--serve")), "masked")
+        self.assertEqual(ask(self.serve("postgres", "pr"), "SHOW work_mem"), "5MB")
         self.assertEqual(self.email(self.serve("clone", "postgres", "failed", "--if-missing", "--serve")), "real")
 
 

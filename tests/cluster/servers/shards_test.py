@@ -166,7 +166,26 @@ class LocalShardCases(ShardCases):
 
 
 class Local(LocalShardCases, SupervisedTest):
-    pass
+    def test_an_emptied_shard_stays_a_master(self):
+        self.assertIn("majority", self.hexad("redis", "pair", "--shards", "2"))
+        full, empty = self.serve("pair")["shards"]
+        owner = ask(full, "cluster", "myid")
+        with redis.Redis(port=port_of(full)) as first, redis.Redis(port=port_of(empty)) as second:
+            for shard in first, second:
+                moves = shard.pipeline(transaction=False)
+                for slot in range(8192, 16384):
+                    moves.execute_command("CLUSTER SETSLOT", slot, "NODE", owner)
+                moves.execute()
+                if shard is first:
+                    ask(full, "cluster", "bumpepoch")
+        self.assertIn("role:master", ask(empty, "info", "replication"))
+        self.assertEqual(ask(empty, "cluster", "replicate", owner), "OK")
+        self.assertIn("pair-2 is a Redis replica", self.hexad("doctor", code=1))
+        address, bus_port = next(line.split()[1] for line in ask(empty, "cluster", "nodes").splitlines()
+                                 if line.startswith(owner)).partition(",")[0].split("@")
+        ask(empty, "cluster", "reset", "soft")
+        ask(empty, "cluster", "meet", *address.split(":"), bus_port)
+        self.assertNotIn("Redis replica", self.hexad("redis", "pair"))
 
 
 if __name__ == "__main__":

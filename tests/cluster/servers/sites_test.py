@@ -39,13 +39,16 @@ class ServerCases:
 
     def check_options(self):
         self.hexad("redis", self.volume, "--", "--maxclients", "77")
+        self.assertIn("keeps running", self.hexad("redis", self.volume, "--", "--maxclients", "many", code=FAILED))
         self.assertIn("restoring the previous ones",
-                      self.hexad("redis", self.volume, "--", "--maxclients", "many", code=FAILED))
+                      self.hexad("redis", self.volume, "--", "--appenddirname", "other", code=FAILED))
         self.assertEqual(self.redis("config", "get", "maxclients").split(), ["maxclients", "77"])
         self.assertIn("holds data of redis", self.hexad("postgres", self.volume, code=FAILED))
 
     def check_clone(self):
-        self.forked_at = self.json("clone", self.volume, "copy")["forked_at"]
+        clone = self.json("clone", self.volume, "copy")
+        self.assertNotIn("error", clone)
+        self.forked_at = clone["forked_at"]
         copy = self.json("redis", "copy")
         self.assertEqual(self.redis("getset", "key", "own", served=copy), "kept")
         self.assertIn("77", self.redis("config", "get", "maxclients", served=copy))
@@ -64,8 +67,10 @@ class ServerCases:
 
     def check_pause_and_stop(self):
         self.serve("--pause-after", "1s")
+        self.assertEqual(self.redis("config", "set", "hz", "17"), "OK")
         self.wait_for("a pause", lambda: self.server(self.volume)["state"] == "paused")
         self.assertEqual(self.reader("get", "key"), "kept")
+        self.assertEqual(self.redis("config", "get", "hz").split(), ["hz", "17"])
         self.hexad("redis", self.volume, "--stop")
         self.assertEqual(self.redis("ping"), "")
         self.assertTrue(self.server(self.volume)["stopped"])

@@ -123,7 +123,7 @@ class Supervisor(SupervisedTest):
         error = self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
         self.check_reported("maxclients is invalid", error.split("next: ")[1].splitlines()[0])
         self.serve("--", "--maxclients", "77", "--enable-debug-command", "local")
-        self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
+        self.hexad("redis", "db", "--", "--maxclients", "78", "--appenddirname", "other", code=1)
         self.assertEqual(self.redis("config", "get", "maxclients"), "maxclients\n77")
         self.check_restarts(lambda server: os.kill(server_process(server), signal.SIGKILL))
         self.assertRegex(self.attempt("doctor").stdout, "(?s)was rolled back.*it was killed by signal 9")
@@ -147,6 +147,7 @@ class Supervisor(SupervisedTest):
                 for _ in range(count):
                     self.start_child(command, stderr=subprocess.DEVNULL)
                 self.wait_for("a full server", lambda: f"{engine} has too many" in self.attempt("doctor").stdout)
+        self.hexad("restart", "postgres")  # ends the sessions that fill it
         self.hexad("postgres", "--", "-c", "synchronous_standby_names=gone")
         self.wait_for("the missing standby", lambda: "postgres cannot commit" in self.attempt("doctor").stdout)
         self.hexad("postgres", "--", "-c", "synchronous_standby_names=")

@@ -85,7 +85,6 @@ TEST_F(ForwarderTest, HoldsAClientRetriesARefusedConnectAndPassesHalfCloses) {
   Start();
   const Socket client = Dial(writer_);
   Put(client, "request");
-  shutdown(client.fd(), SHUT_WR);
   ASSERT_TRUE(Waiting(1));
   const Backend backend = server_.As(0);
   shutdown(server_.listener.fd(), SHUT_RD);
@@ -93,12 +92,37 @@ TEST_F(ForwarderTest, HoldsAClientRetriesARefusedConnectAndPassesHalfCloses) {
   server_.listener = *ListenAt(backend.address);
   Socket session = server_.Accept();
   EXPECT_EQ(Get(session), "request");
+  shutdown(client.fd(), SHUT_WR);
   EXPECT_EQ(Get(session), "");
   Put(session, "response");
   session = Socket();
   EXPECT_EQ(Get(client), "response");
   EXPECT_EQ(Get(client), "");
   EXPECT_TRUE(Eventually([&] { return endpoint_->state().clients == 0; }));
+}
+
+TEST_F(ForwarderTest, ServesAClientThatHangsUpOnlyIfItNeedNotWait) {
+  Start();
+  const auto send_and_hang_up = [this](std::string_view request) {
+    Socket client = Dial(writer_);
+    Put(client, request);
+    shutdown(client.fd(), SHUT_WR);
+    return client;
+  };
+  EXPECT_EQ(Get(send_and_hang_up("without a backend")), "");
+  const Backend backend = server_.As(0);
+  shutdown(server_.listener.fd(), SHUT_RD);
+  Offer(backend);
+  EXPECT_EQ(Get(send_and_hang_up("to a backend that refuses")), "");
+  EXPECT_EQ(endpoint_->state().timed_out, 0U);
+
+  const FakeServer ready;
+  Offer(ready.As(0));
+  const Socket client = send_and_hang_up("to a ready backend");
+  const Socket session = ready.Accept();
+  EXPECT_EQ(Get(session), "to a ready backend");
+  Put(session, "response");
+  EXPECT_EQ(Get(client), "response");
 }
 
 TEST_F(ForwarderTest, HandsAClientOverAndCanStillEndItsSession) {

@@ -34,11 +34,13 @@ using testing::Not;
 constexpr char kScript[] = R"sh(
 data_files='*.rows'
 find_programs() { version=7 programs=/bin; }
+print_version() { echo 7.1; }
 make_data() { touch "$1/t.rows"; [ ! -e ../fail ]; }
 adopt_data() { printf 'adopt '; }
 leave_parent() { printf 'clone '; }
 change_option() { printf '%s[%s] ' "$1" "$(option_lines "$1")"; [ ! -e ../fail ]; }
 prepare() { :; }
+run_sql_file() { printf '%s ' "$(cat "$1")"; [ ! -e ../fail ]; }
 leave_history() { printf 'backtracks=%s ' "$backtracks"; notice 'went back'; }
 serve() { become printf '%s' "serve${LEAKED-}"; }
 )sh";
@@ -117,6 +119,47 @@ TEST_F(ServeScript, ACloneLeavesItsParentOnce) {
   Serve();
   EXPECT_EQ(Serve("2 true false"), "clone serve");
   EXPECT_EQ(Serve("2 true false"), "serve");
+}
+
+TEST_F(ServeScript, EachCopyOfTheDirectoryLeavesTheOriginalOnce) {
+  Serve();
+  Shell("echo 2 >../recipe/copy");
+  EXPECT_EQ(Serve("2 false false\n1"), "clone serve");  // even as a mirror
+  EXPECT_EQ(Serve("2 false false\n1"), "serve");
+  Shell("echo 3 >../recipe/copy");
+  EXPECT_EQ(Serve("2 false false\n1"), "clone serve");
+}
+
+TEST_F(ServeScript, TheNoticesOfACloneOutlastAFailedStart) {
+  engine_.script += "leave_parent() { notice detached; }";
+  Serve();
+  serving_.init_scripts = {"a"};
+  Shell("touch fail");
+  EXPECT_EQ(Serve("2 true false"), "a ");
+  Shell("rm fail");
+  EXPECT_EQ(Serve("2 true false"), "a serve");
+  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), ElementsAre("detached"));
+  Serve("2 true false");
+  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+}
+
+TEST_F(ServeScript, TheLastTextGivenIsTheLastThatRan) {
+  const auto serve_with = [this](std::vector<std::string> scripts) {
+    serving_.init_scripts = std::move(scripts);
+    return Serve();
+  };
+  EXPECT_EQ(serve_with({"a", "b"}), "a b serve");
+  EXPECT_EQ(serve_with({"a", "c"}), "c serve");
+  EXPECT_EQ(serve_with({"a", "b"}), "b serve");
+  EXPECT_EQ(serve_with({"d", "b"}), "d b serve");
+  Shell("touch fail");
+  EXPECT_EQ(serve_with({"d", "c"}), "c ");
+  Shell("rm fail");
+  EXPECT_EQ(serve_with({"d", "b"}), "b serve");
+  EXPECT_EQ(Serve(), "serve");
+  Shell("touch -d tomorrow fake/init-1-of-an-older-release");
+  EXPECT_EQ(Serve(), "b serve");
+  EXPECT_EQ(Serve(), "serve");
 }
 
 TEST_F(ServeScript, AMirrorIsNotACloneAndHasItsOwnBacktracks) {
@@ -353,6 +396,12 @@ TEST(MariadbOptions, FollowTheServersSyntax) {
                            "--defaults-file=f", "--!include f", "--", "x", ""}) {
     EXPECT_FALSE(MergeOptions(Mariadb(), {}, {.set = {word}}).ok()) << word;
   }
+}
+
+TEST(MariadbOptions, ACloneInheritsNoAddress) {
+  EXPECT_THAT(Mariadb().OptionsOfClone({"--loose-handlersocket-port=1", "--plugin-dir=/p"}),
+              ElementsAre("--plugin-dir=/p"));
+  EXPECT_THAT(Mysql().OptionsOfClone({"--admin_address=::1", "--admin-port=1"}), IsEmpty());
 }
 
 TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {

@@ -55,6 +55,8 @@ TEST_F(Lineage, ListsAbandonedBacktracksThatWereWrittenTo) {
   BacktrackTo(Lsn(110));
   Open();
   EXPECT_EQ(Line(), "7 false true 200 500");
+  EXPECT_EQ(LastBacktrack(history_, vdl_, Lsn()), Lsn(500));
+  EXPECT_EQ(LastBacktrack(history_, vdl_, Lsn(500)), Lsn::None());
 }
 
 TEST_F(Lineage, OmitsTheBacktracksOfAReplayer) {

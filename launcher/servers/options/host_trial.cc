@@ -1,0 +1,88 @@
+#include "launcher/servers/options/host_trial.h"
+
+#include <algorithm>
+#include <thread>
+#include <vector>
+
+#include "control/servers/server_wait.h"
+#include "launcher/servers/endpoint/settings.h"
+#include "process/status_macros.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::Candidate;
+using control::CandidateOptionReport;
+using control::OptionState;
+using control::ServerSpec;
+
+// The standby of an older release would keep the previous options.
+bool CanTryOptions(const std::vector<Candidate>& candidates) {
+  const Candidate* active = control::ActiveCandidateOf(candidates);
+  return active != nullptr && active->phase == control::CandidatePhase::kServing &&
+         std::ranges::all_of(candidates, [](const Candidate& one) {
+           return one.options || one.phase < control::CandidatePhase::kStandby;
+         });
+}
+
+absl::StatusOr<ServerSpec> SaveWithoutRestart(const control::Cluster& cluster,
+                                              const std::string& volume, ServerSpec spec,
+                                              const std::vector<std::string>& options) {
+  spec.options = options;
+  SkipRestartIfPossible(ServerSpec(spec), spec);
+  return control::ServerRegister(cluster, volume).Advance(spec);
+}
+
+// If the server pauses, fails or takes too long, a start decides about the options.
+absl::StatusOr<CandidateOptionReport> AwaitOptionReport(const control::Cluster& cluster,
+                                                        const std::string& volume,
+                                                        uint64_t generation) {
+  CandidateOptionReport report{.state = OptionState::kNeedRestart};
+  absl::Status waited = control::WaitUntil(
+      {"the options of volume " + volume, control::Millis(45'000), "",
+       cluster.progress().interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        std::this_thread::sleep_for(control::Millis(50));
+        ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(cluster, volume));
+        const Candidate* active = control::ActiveCandidateOf(candidates);
+        if (active == nullptr || !active->options || active->generation > generation) return true;
+        if (active->generation < generation || active->options->state == OptionState::kPending)
+          return false;
+        report = *active->options;
+        return true;
+      });
+  if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
+  return report;
+}
+
+}  // namespace
+
+absl::StatusOr<bool> TryOptionsOnHosts(const control::Cluster& cluster, const std::string& volume,
+                                       ServerSpec& current, ServerSpec& after) {
+  const bool differ = after.options != current.options;
+  if (current.stopped || control::IsHeld(current)) return !differ;
+  ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(cluster, volume));
+  if (!CanTryOptions(candidates)) return !differ;
+  // Otherwise a command was killed during its trial, and this one finishes that.
+  if (!differ && control::ActiveCandidateOf(candidates)->options->state == OptionState::kApplied)
+    return true;
+  const std::vector<std::string> previous = current.options;
+  if (differ) {
+    ASSIGN_OR_RETURN(current, SaveWithoutRestart(cluster, volume, current, after.options));
+  }
+  const auto report = AwaitOptionReport(cluster, volume, current.generation);
+  if (!report.ok() || report->state == OptionState::kRefused) {
+    if (differ) RETURN_IF_ERROR(SaveWithoutRestart(cluster, volume, current, previous).status());
+    return report.ok() ? control::Failed(absl::StatusCode::kFailedPrecondition, report->refusal)
+                       : report.status();
+  }
+  if (report->state == OptionState::kApplied)
+    cluster.progress().say("the server has reloaded its options");
+  after.generation = current.generation;
+  after.adjusted_in = current.adjusted_in;
+  after.adjusted_from = current.adjusted_from;
+  after.yielding = current.yielding;
+  return report->state == OptionState::kApplied;
+}
+
+}  // namespace hexad::launcher

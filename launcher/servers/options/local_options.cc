@@ -1,0 +1,60 @@
+#include "launcher/servers/options/local_options.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/mounts.h"
+#include "launcher/servers/endpoint/settings.h"
+#include "launcher/servers/options/running_options.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/server_specs.h"
+#include "process/status_macros.h"
+#include "servers/engines/secret_store.h"
+
+namespace hexad::launcher {
+
+pid_t ServingMount(const ClusterDir& dir, const std::string& volume,
+                   const control::ServerSpec& spec) {
+  const Mount mount = DescribeMount(dir, volume);
+  if (spec.stopped || mount.state != ProcessState::kUp) return 0;
+  for (const SupervisorReport& report : LoadReports(dir, volume)) {
+    if (report.phase == servers::ServerPhase::kServing && report.mount == mount.process.pid &&
+        report.generation == spec.run_generation())
+      return report.mount;
+  }
+  return 0;
+}
+
+absl::StatusOr<bool> TryLocalOptions(const LocalCluster& local, const control::ServerSpec& before,
+                                     SavedServer& after, const LocalOptionChange& change) {
+  const ClusterDir& dir = local.dir();
+  const pid_t mount = ServingMount(dir, after.volume, before);
+  if (mount == 0) return false;
+  control::ServerSpec reloaded = before;
+  reloaded.options = after.spec.options;
+  control::ServerSpec adjusted = after.spec;
+  SkipRestartIfPossible(reloaded, adjusted);
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(after));
+  RunningOptions running{
+      .serving = ServingOf(dir, *engine, after),
+      .mount = mount,
+      .repeated = change.repeated,
+      .may_reload = !change.restarts && adjusted.adjusted_in > before.generation};
+  ASSIGN_OR_RETURN(
+      running.serving.options,
+      SecretStore(dir.secrets_folder(), after.volume).Reveal(*engine, after.spec.options));
+  const OptionResult result = ChangeRunningOptions(*engine, std::move(running));
+  if (result.state == control::OptionState::kRefused) return result.problem;
+  if (local.options().interrupted() && result.state != control::OptionState::kApplied)
+    return absl::CancelledError("interrupted");
+  if (!result.problem.ok()) local.options().say(std::string(result.problem.message()));
+  if (result.state != control::OptionState::kApplied) return false;
+  after.spec = adjusted;
+  RETURN_IF_ERROR(CommitServer(local, after));
+  // A server that has crashed since may have started again with the previous options.
+  if (ServingMount(dir, after.volume, after.spec) != mount) return false;
+  local.options().say(engine->title + " has the new options, without a restart");
+  return true;
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,42 @@
+#include "launcher/servers/shards/shard_role.h"
+
+#include <filesystem>
+
+#include "launcher/machine/ports.h"
+#include "launcher/servers/hosts/host_login.h"
+#include "process/status_macros.h"
+#include "servers/engines/secret_store.h"
+#include "servers/replicas/redis_session.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard) {
+  const PrimaryAccess access{.host = ParseAddress(shard.address).value_or(HostPort()).BareHost(),
+                             .port = shard.spec.port};
+  if (!shard.password_file.empty())
+    return WithHostLogin(access, std::filesystem::path(shard.password_file).parent_path());
+  ASSIGN_OR_RETURN(const auto options, SecretStore(dir.secrets_folder(), shard.volume)
+                                           .Reveal(*FindEngine("redis"), shard.spec.options));
+  return WithRedisPassword({.volume = shard.volume, .primary = access, .server_options = options});
+}
+
+std::optional<control::Story> FindDemotedShard(const std::string& volume,
+                                               const absl::StatusOr<PrimaryAccess>& access) {
+  if (!access.ok()) return std::nullopt;
+  auto info = RedisSession(*access).ReadInfo("replication");
+  if (!info.ok() || (*info)["role"] != "slave") return std::nullopt;
+  return control::Story{
+      "shard " + volume + " is a Redis replica", "only a master can take slots",
+      "send it CLUSTER RESET SOFT, then CLUSTER MEET with the address, port and bus port that "
+      "CLUSTER NODES shows for another shard"};
+}
+
+control::ServerFindings InspectHostShard(const Serving& serving) {
+  const auto demoted =
+      FindDemotedShard(serving.volume, WithHostLogin({.port = serving.port}, serving.secrets_dir));
+  control::ServerFindings findings;
+  if (demoted) findings.problems.push_back(*demoted);
+  return findings;
+}
+
+}  // namespace hexad::launcher
