@@ -16,7 +16,7 @@ absl::StatusOr<std::string> PlaceOfDirectory(const std::string& folder, const st
 
 // Whether a directory that is at the place `now`, and has stored the place `earlier`, is a copy.
 //
-// A move to another file system also makes new inodes. It is told from a copy by the original, which is
+// A move to another file system also makes new inodes. Unlike after a copy, the original is
 // then neither at its path nor beside it. A snapshot keeps the inodes, and leaves the original too.
 bool IsCopiedDirectory(const std::string& earlier, const std::string& now, const std::string& part);
 

@@ -1,4 +1,4 @@
-// A copied directory is told from one that has only moved.
+// Distinguishes a copied directory from one that has only moved.
 #include "launcher/machine/directory_identity.h"
 
 #include <gtest/gtest.h>
