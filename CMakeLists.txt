@@ -12,7 +12,7 @@ add_subdirectory(quorum)
 add_subdirectory(backtrack)
 add_subdirectory(proto)
 add_subdirectory(topology)
-add_subdirectory(metrics)
+add_subdirectory(process/metrics)
 if(NOT PROJECT_IS_TOP_LEVEL) # fetched by another project: hexad::engine, and nothing that it does not need
   add_subdirectory(compute)
   return()

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "launcher/machine/run_program.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -32,9 +32,9 @@ absl::StatusOr<ProcessNames> NodesOf(const launcher::Launcher& launcher,
     }
   }
   if (!all && nodes.size() != targets.size()) {
-    return control::WrongUsage({absl::StrCat("no such nodes: ", absl::StrJoin(targets, ", ")),
+    return process::WrongUsage({absl::StrCat("no such nodes: ", absl::StrJoin(targets, ", ")),
                                 "list each node once (n1 n2), or use all",
-                                control::Command({"status"})});
+                                process::Command({"status"})});
   }
   return nodes;
 }
@@ -58,9 +58,9 @@ ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
         {Severity::kProblem, node.id + " refuses to start on unverified data",
          absl::StrCat("it stopped after a failed write (", reason,
                       "), and its data has not been verified since"),
-         absl::StrCat(control::Command({"doctor", "--accept", node.id}),
+         absl::StrCat(process::Command({"doctor", "--accept", node.id}),
                       " (verifies the data and, if it is intact, allows the node to start), or ",
-                      control::Command({"wipe", node.id}), " (rebuilds it from its peers)")});
+                      process::Command({"wipe", node.id}), " (rebuilds it from its peers)")});
   }
   return refused;
 }
@@ -81,14 +81,14 @@ absl::Status AcceptDataFolders(const Session& session, const launcher::Launcher&
   if (nodes->empty()) session.Say("no node needs its data verified");
   if (lost.empty()) {
     if (!nodes->empty())
-      session.Say("data verified and accepted.  Next: " + control::Command({"up"}));
+      session.Say("data verified and accepted.  Next: " + process::Command({"up"}));
     return absl::OkStatus();
   }
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat("not accepted: ", absl::StrJoin(lost, ", ")),
        "a data directory is accepted only if it is fully readable and has every acknowledged write",
-       absl::StrCat("if the directory is damaged: ", control::Command({"wipe", lost.front()}),
+       absl::StrCat("if the directory is damaged: ", process::Command({"wipe", lost.front()}),
                     " (rebuilds it from its peers)")});
 }
 

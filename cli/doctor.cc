@@ -13,7 +13,6 @@
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/repair_text.h"
-#include "control/base/explain.h"
 #include "control/status/slack.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
@@ -21,6 +20,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/targets.h"
 #include "launcher/users/allowed_users.h"
+#include "process/messages/explain.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/base/log_codes.h"
 
@@ -48,14 +48,14 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture
                      absl::Hex(node.other_cluster, absl::kZeroPad16),
                      ", or was left behind by hexad recover; it does not count toward any quorum"),
         absl::StrCat("move that directory away if you need it, then: ",
-                     control::Command({"wipe", node.id})));
+                     process::Command({"wipe", node.id})));
   }
   return Problem(
       node.id + " is amnesiac",
       absl::StrCat(folder,
                    " was deleted or replaced, and the empty disk has not joined the cluster; it "
                    "does not count toward any quorum"),
-      absl::StrCat(control::Command({"up"}), " adds it and rebuilds it from its peers"));
+      absl::StrCat(process::Command({"up"}), " adds it and rebuilds it from its peers"));
 }
 
 Finding FindingOf(const WaitText& wait) {
@@ -65,27 +65,27 @@ Finding FindingOf(const WaitText& wait) {
     case For::kDisk:
       return Problem(
           wait.what, first.why,
-          absl::StrCat(control::Command({"up"}), ", or ", control::Command({"wipe", first.node}),
-                       ", or ", control::Command({"node", "add", "--help"})));
+          absl::StrCat(process::Command({"up"}), ", or ", process::Command({"wipe", first.node}),
+                       ", or ", process::Command({"node", "add", "--help"})));
     case For::kQuorum:
       return Problem(
           wait.what, first.why,
-          absl::StrCat("bring nodes back: ", control::Command({"up"}),
-                       "; if they are permanently lost: ", control::Command({"recover"})));
+          absl::StrCat("bring nodes back: ", process::Command({"up"}),
+                       "; if they are permanently lost: ", process::Command({"recover"})));
     case For::kRecover:
-      return Problem(wait.what, first.why, control::Command({"recover"}));
+      return Problem(wait.what, first.why, process::Command({"recover"}));
     case For::kOther:
       break;
   }
-  return {Severity::kNote, wait.what, first.why, control::Command({"status", "--watch"})};
+  return {Severity::kNote, wait.what, first.why, process::Command({"status", "--watch"})};
 }
 
 void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
-  const std::string watch = control::Command({"status", "--watch"});
+  const std::string watch = process::Command({"status", "--watch"});
   if (node.filling && !node.filling->trouble.empty()) {
     findings.push_back(Problem(
         absl::StrCat("the rebuild of ", node.id, " is stalled at ", node.filling->percent, " %"),
-        node.filling->trouble, control::Command({"logs", node.id})));
+        node.filling->trouble, process::Command({"logs", node.id})));
   } else if (node.filling) {
     findings.push_back({Severity::kNote, FillText(node),
                         "it counts toward a PG's quorum once it has caught up", watch});
@@ -103,14 +103,14 @@ void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
          absl::StrCat("in ", Roughly(*node.replaced_in_ms),
                       " it will be replaced, if its AZ has a spare node"),
          absl::StrCat(
-             control::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
-             ", or ", control::Command({"hold", node.id, "--for", "1h"}))});
+             process::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
+             ", or ", process::Command({"hold", node.id, "--for", "1h"}))});
   }
   if (node.held_for_ms != 0) {
     findings.push_back({Severity::kNote,
                         absl::StrCat(node.id, " is held for another ", Roughly(node.held_for_ms)),
                         "automatic replacement is suspended until then",
-                        control::Command({"hold", node.id, "--cancel"})});
+                        process::Command({"hold", node.id, "--cancel"})});
   }
   if (node.drained && node.pgs != 0) {
     findings.push_back({Severity::kNote, node.id + " is being drained",
@@ -125,7 +125,7 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
     findings.push_back(
         Problem(node.id + " exited unexpectedly: its store has failed permanently",
                 "its log ends with: " + launcher.LastLogLines(node.id, 2),
-                control::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
+                process::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
     return;
   }
   switch (node.state) {
@@ -143,21 +143,21 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
                   node.ended_by_itself ? "its log ends with: " + launcher.LastLogLines(node.id, 2)
                                        : "it was killed or stopped",
                   absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
-                               control::Command({"restart", node.id}))));
+                               process::Command({"restart", node.id}))));
       if (node.pgs == 0 && node.seat.empty()) {
         absl::StrAppend(&findings.back().next, "; if it is no longer needed: ",
-                        control::Command({"node", "remove", node.id}));
+                        process::Command({"node", "remove", node.id}));
       }
       return;
     case NodeState::kPaused:
       findings.push_back(
-          Problem(node.id + " is paused", "SIGSTOP", control::Command({"resume", node.id})));
+          Problem(node.id + " is paused", "SIGSTOP", process::Command({"resume", node.id})));
       return;
     case NodeState::kSilent:
       findings.push_back(Problem(absl::StrCat(node.id, " (pid ", node.pid, ") does not respond"),
                                  "its process is running, but a status request timed out",
-                                 absl::StrCat(control::Command({"logs", node.id}), "; ",
-                                              control::Command({"restart", node.id}))));
+                                 absl::StrCat(process::Command({"logs", node.id}), "; ",
+                                              process::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
       if (!node.rollback) findings.push_back(AmnesiaOf(launcher, node));
@@ -220,7 +220,7 @@ void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPi
   const bool none_remembered =
       std::ranges::none_of(cluster.nodes, &control::NodePicture::ended_by_itself);
   if (down == cluster.nodes.size() && none_remembered) {
-    findings.push_back({Severity::kNote, "the cluster is down", "", control::Command({"up"})});
+    findings.push_back({Severity::kNote, "the cluster is down", "", process::Command({"up"})});
     return;
   }
   for (const control::NodePicture& node : cluster.nodes) {
@@ -229,18 +229,18 @@ void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPi
   if (cluster.compute == ProcessState::kDown) {
     findings.push_back(Problem("compute is down",
                                "volume " + launcher.record().volume + " has no writer",
-                               control::Command({"restart", "compute"})));
+                               process::Command({"restart", "compute"})));
   }
   if (cluster.compute == ProcessState::kPaused) {
     findings.push_back(Problem(cluster.writer + " is paused", "SIGSTOP",
-                               control::Command({"resume", cluster.writer})));
+                               process::Command({"resume", cluster.writer})));
   }
   for (const control::ComputePicture& compute : cluster.computes) {
     const std::string& id = compute.record.id;
     if (id == cluster.writer || compute.role == "writer" || compute.role == "standby") continue;
     findings.push_back(
         Problem(absl::StrCat(id, " is ", compute.role), "it cannot take over from a lost writer",
-                control::Command({compute.role == "paused" ? "resume" : "restart", id})));
+                process::Command({compute.role == "paused" ? "resume" : "restart", id})));
   }
 }
 
@@ -251,11 +251,11 @@ void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPictu
   if (launcher.record().faults && down < cluster.nodes.size() &&
       launcher.StateOf(launcher::kRelay) == ProcessState::kDown) {
     findings.push_back(Problem("the relay of this test cluster is down",
-                               "its processes cannot reach each other", control::Command({"up"})));
+                               "its processes cannot reach each other", process::Command({"up"})));
   }
   for (const std::string& fault : launcher::InWords(cluster.faults)) {
     findings.push_back(
-        {Severity::kNote, fault, "this fault was injected", control::Command({"heal"})});
+        {Severity::kNote, fault, "this fault was injected", process::Command({"heal"})});
   }
 }
 
@@ -265,14 +265,14 @@ void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
     if (const auto failed = launcher::FailedMountOf(stray.identity)) {
       findings.push_back(Problem(
           absl::StrCat("the mount of ", failed->volume, " at ", failed->folder, " has failed"),
-          failed->reason, control::Command({"umount", failed->folder})));
+          failed->reason, process::Command({"umount", failed->folder})));
       continue;
     }
     const pid_t pid = stray.identity.pid;
     findings.push_back(Problem(
         absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),
         "it was not started by hexad",
-        absl::StrCat("kill ", pid, ", or stop it with the cluster: ", control::Command({"down"}))));
+        absl::StrCat("kill ", pid, ", or stop it with the cluster: ", process::Command({"down"}))));
   }
 }
 
@@ -299,7 +299,7 @@ std::string WayToAQuorum(const control::VolumeSlack& slack,
                          const control::ClusterPicture& cluster) {
   if (std::ranges::count(cluster.waits, control::RepairWait::For::kRecover,
                          &control::RepairWait::what) > 0) {
-    return control::Command({"recover"});
+    return process::Command({"recover"});
   }
   if (slack.full != 0) return "free space on their disks; writes resume automatically";
   const bool some_can_start =
@@ -307,8 +307,8 @@ std::string WayToAQuorum(const control::VolumeSlack& slack,
         return node.state == NodeState::kDown || node.state == NodeState::kPaused;
       });
   return some_can_start
-             ? absl::StrCat("bring nodes back: ", control::Command({"up"}),
-                            "; if they are permanently lost: ", control::Command({"recover"}))
+             ? absl::StrCat("bring nodes back: ", process::Command({"up"}),
+                            "; if they are permanently lost: ", process::Command({"recover"}))
              : "fix the node problems above; writes resume automatically";
 }
 
@@ -321,7 +321,7 @@ void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings) {
     findings.push_back(
         {Severity::kNote, slow.what, slow.figure,
          absl::StrCat("commits do not wait for it while four others are fast; if it stays slow: ",
-                      control::Command({"replace", node.id, "--dry-run"}))});
+                      process::Command({"replace", node.id, "--dry-run"}))});
   }
 }
 
@@ -343,7 +343,7 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
       findings.push_back(
           {Severity::kNote, absl::StrCat("volume ", volume.name, " is not completely restored"),
            "its restore is still running, or was interrupted",
-           "repeat the restore, or: " + control::Command({"volume", "drop", volume.name})});
+           "repeat the restore, or: " + process::Command({"volume", "drop", volume.name})});
     }
     if (volume.mode == "fenced" || volume.mode == "read-only") {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
@@ -352,7 +352,7 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
           Problem(absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
                   volume.reason,
                   volume.mode == "fenced"
-                      ? control::Command({"restart", cluster.writer})
+                      ? process::Command({"restart", cluster.writer})
                       : "writes resume automatically once a write quorum is available"));
     }
   }
@@ -375,10 +375,10 @@ void CheckJobs(const control::JobsPicture& jobs, Findings& findings) {
   }
   for (const control::JobStatus& job : jobs.all) {
     const JobText text = DescribeJob(job, jobs);
-    for (const control::Story& problem : text.problems) {
+    for (const process::Story& problem : text.problems) {
       findings.push_back(Problem(problem.what, problem.why, problem.next));
     }
-    for (const control::Story& note : text.notes) {
+    for (const process::Story& note : text.notes) {
       findings.push_back({Severity::kNote, note.what, note.why, note.next});
     }
   }
@@ -396,7 +396,7 @@ void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
 Findings Examine(launcher::Launcher& launcher) {
   if (const absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) {
     // Every other finding would follow from it, and advise a command that is refused.
-    const control::Story story = control::StoryOf(idle);
+    const process::Story story = process::StoryOf(idle);
     return {Problem(story.what, story.why, story.next)};
   }
   Findings findings;
@@ -404,7 +404,7 @@ Findings Examine(launcher::Launcher& launcher) {
     findings.push_back(
         {Severity::kNote, "a recovery has not written its report",
          "it is still rebuilding volumes, or was interrupted; the cluster can be used",
-         control::Command({"recover"})});
+         process::Command({"recover"})});
   }
   const control::ClusterPicture cluster = LookForDoctor(launcher);
   CheckPrograms(launcher, findings);

@@ -11,8 +11,8 @@
 #include "cli/format.h"
 #include "cli/replicas/replica_text.h"
 #include "cli/status/volume_space.h"
-#include "control/base/explain.h"
 #include "control/status/slack.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -30,8 +30,8 @@ std::string FirstFew(std::vector<std::string> names) {
 }
 
 std::string RestoreOrRecover() {
-  return absl::StrCat("bring nodes back: ", control::Command({"up"}),
-                      "; if they are permanently lost: ", control::Command({"recover"}));
+  return absl::StrCat("bring nodes back: ", process::Command({"up"}),
+                      "; if they are permanently lost: ", process::Command({"recover"}));
 }
 
 // Otherwise another copy may have what is damaged in this one.
@@ -54,22 +54,22 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
                                one ? " is " : " are ", control::NameOf(copy.state)),
                   "an unhealthy copy adds no fault tolerance until it has caught up or is rebuilt",
                   cluster.compute == launcher::ProcessState::kUp
-                      ? absl::StrCat(control::Command({"status", "--watch"}),
-                                     "; if it persists: ", control::Command({"logs", copy.node}))
+                      ? absl::StrCat(process::Command({"status", "--watch"}),
+                                     "; if it persists: ", process::Command({"logs", copy.node}))
                       : "start the compute, which drives rebuilds: " +
-                            (cluster.on_hosts ? control::Command({"restart", "compute"})
-                                              : control::Command({"up"}))};
+                            (cluster.on_hosts ? process::Command({"restart", "compute"})
+                                              : process::Command({"up"}))};
   if (copy.permanent) {
     finding.why = "rewriting the data did not repair it; a spare node in its AZ would replace it";
-    finding.next = absl::StrCat("check the disk, then: ", control::Command({"wipe", copy.node}),
+    finding.next = absl::StrCat("check the disk, then: ", process::Command({"wipe", copy.node}),
                                 " (only if every volume has enough healthy copies elsewhere); or ",
-                                control::Command({"node", "add", "--help"}));
+                                process::Command({"node", "add", "--help"}));
   } else if (copy.state == control::CopyState::kCutOff) {
     finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
     finding.next = cluster.faults.links.rules.empty()
                        ? absl::StrCat("if it persists, check the network and the cluster file; ",
-                                      control::Command({"logs", cluster.writer}))
-                       : control::Command({"heal"});
+                                      process::Command({"logs", cluster.writer}))
+                       : process::Command({"heal"});
   } else if (copy.state == control::CopyState::kUnknown) {
     finding.why = "the node did not list its copies in time, or runs an older version";
   } else if (copy.rebuild && copy.rebuild->trouble.empty()) {
@@ -79,7 +79,7 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
     finding.why = copy.rebuild->trouble;
     if (IsDamagedEverywhere(copy, cluster)) {
       finding.next = absl::StrCat(
-          "list the pages that no copy can read: ", control::Command({"recover", "--dry-run"}),
+          "list the pages that no copy can read: ", process::Command({"recover", "--dry-run"}),
           ". If it lists none, only the history has them: shorten the retention, and drop the "
           "clones that were made before the damage");
     }
@@ -117,34 +117,34 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
                         absl::StrCat("the address of ", node.id, " leads to ", node.responds_as),
                         absl::StrCat(node.responds_as, " responds at ", node.address, ", so ",
                                      node.id, " does not count toward any quorum"),
-                        "correct the address, then: " + control::Command({"restart", node.id})});
+                        "correct the address, then: " + process::Command({"restart", node.id})});
   }
   if (node.corrupts_writes) {
     findings.push_back(
         {Severity::kProblem, node.id + "'s disk corrupts what is written to it",
          "copied pages failed their checksums three times since the node started",
-         "replace that disk, or move its copies away: " + control::Command({"replace", node.id})});
+         "replace that disk, or move its copies away: " + process::Command({"replace", node.id})});
   }
   if (node.directory_deleted) {
     findings.push_back({Severity::kProblem,
                         node.id + " is running, but its data directory was deleted",
                         "its copies and its vote exist only until the process exits",
-                        control::Command({"wipe", node.id}) + " (rebuilds it from its peers)"});
+                        process::Command({"wipe", node.id}) + " (rebuilds it from its peers)"});
   }
   if (quarantined) {
     findings.push_back(
         {Severity::kProblem,
          node.id + " is quarantined: its directory was restored from an old copy",
          "it is erased and rebuilt once the other nodes have a write quorum of healthy copies",
-         absl::StrCat("start any that are down: ", control::Command({"up"}),
-                      "; if too few intact nodes are left: ", control::Command({"recover"}))});
+         absl::StrCat("start any that are down: ", process::Command({"up"}),
+                      "; if too few intact nodes are left: ", process::Command({"recover"}))});
   } else if (node.rollback &&
              (node.state == control::NodeState::kAmnesiac || node.filling || node.abstains)) {
     findings.push_back(
         {Severity::kProblem,
          node.id + "'s directory was an old copy, so it was erased and is being rebuilt",
          "the other nodes have every commit; the compute drives the rebuild",
-         control::Command({"up"})});
+         process::Command({"up"})});
   }
   if (node.rollback && node.rollback->served) {
     findings.push_back(
@@ -154,7 +154,7 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
          absl::StrCat(node.rollback->witness.value(),
                       " detected the rollback late; one such node loses no commit, but two can"),
          absl::StrCat("check recent commits; once it is rebuilt, clear this report: ",
-                      control::Command({"restart", node.id}))});
+                      process::Command({"restart", node.id}))});
   }
 }
 
@@ -173,7 +173,7 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
                       orphan.name.empty() ? "" : " (created as " + orphan.name + ")",
                       " belongs to no volume"),
          "a volume is being created, or a creation or drop did not finish; it only uses disk space",
-         control::Command({"volume", "drop", "--timeline", hex})});
+         process::Command({"volume", "drop", "--timeline", hex})});
   }
   if (!control::HasVoteQuorum(cluster)) {
     std::vector<std::string> absent;
@@ -186,7 +186,7 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
                         RestoreOrRecover()});
   } else if (!cluster.names_checked) {
     findings.push_back({Severity::kProblem, "the copies were not checked against the volume names",
-                        "the voters did not list the names in time", control::Command({"doctor"})});
+                        "the voters did not list the names in time", process::Command({"doctor"})});
   }
 }
 
@@ -202,9 +202,9 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
     findings.push_back(
         {Severity::kProblem, node.id + " has a full disk, and falls behind its peers",
          "it stores no more log, so deleting data frees no space on it",
-         absl::StrCat("enlarge its disk; or ", control::Command({"replace", node.id}),
+         absl::StrCat("enlarge its disk; or ", process::Command({"replace", node.id}),
                       "; or delete data, let it expire, and rebuild the node: ",
-                      control::Command({"wipe", node.id}), " (docs/guides/troubleshooting.md)")});
+                      process::Command({"wipe", node.id}), " (docs/guides/troubleshooting.md)")});
   }
 }
 
@@ -218,7 +218,7 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
       Severity::kProblem,
       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
       "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse",
-      control::Command({"volume", "list"}) +
+      process::Command({"volume", "list"}) +
           " shows what uses the space (docs/guides/troubleshooting.md)"});
   if (const auto holder = LargestSpaceHolder(cluster)) {
     absl::StrAppend(&finding.why, "; other programs' files count too. Hexad's largest part, ",
@@ -232,7 +232,7 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
         {Severity::kProblem,
          absl::StrCat(volume.server, " on volume ", volume.name, " has no space left"),
          "even to delete data, it must write its own log",
-         control::Command({volume.server, volume.name, "--use-reserve"}) +
+         process::Command({volume.server, volume.name, "--use-reserve"}) +
              " (docs/guides/troubleshooting.md)"});
   }
 }
@@ -259,24 +259,24 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   if (!cluster.servers_error.empty()) {
     findings.push_back(
         {Severity::kProblem, "database servers were not checked", cluster.servers_error,
-         control::HasVoteQuorum(cluster) ? control::Command({"doctor"}) : RestoreOrRecover()});
+         control::HasVoteQuorum(cluster) ? process::Command({"doctor"}) : RestoreOrRecover()});
   }
 }
 
 void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
-    for (const control::Story& problem : volume.server_status.problems) {
+    for (const process::Story& problem : volume.server_status.problems) {
       findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
     }
-    for (const control::Story& problem : ReplicaProblems(volume)) {
+    for (const process::Story& problem : ReplicaProblems(volume)) {
       findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
     }
-    for (const control::Story& note : volume.server_status.notes) {
+    for (const process::Story& note : volume.server_status.notes) {
       findings.push_back({Severity::kNote, note.what, note.why, note.next});
     }
     CheckCacheFile(volume, findings);
   }
-  for (const control::Story& problem : cluster.dynamodb_problems) {
+  for (const process::Story& problem : cluster.dynamodb_problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
 }

@@ -5,11 +5,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
-#include "control/base/explain.h"
 #include "control/mount_flush.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -48,14 +48,14 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, when);
-  if (control::ExitCodeOf(read_point.status()) == control::ExitCode::kUsage) {
+  if (process::ExitCodeOf(read_point.status()) == process::ExitCode::kUsage) {
     return read_point.status();
   }
   if (!read_point.ok()) {
-    return control::Failed(
+    return process::Failed(
         read_point.status().code(),
         {absl::StrCat("volume ", spec.volume, " cannot be mounted as of ", when),
-         std::string(read_point.status().message()), control::Command({"history", spec.volume})});
+         std::string(read_point.status().message()), process::Command({"history", spec.volume})});
   }
   spec.at = Lsn(*read_point);
   return spec;

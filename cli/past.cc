@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/target.h"
-#include "control/base/explain.h"
 #include "control/status/slack.h"
 #include "control/volume_role.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -37,7 +37,7 @@ absl::Status OnBranch(control::VolumeView& view, const std::string& place, uint6
       view,
       absl::StrCat(place, " is on the branch that epoch ", BranchWith(state, lsn)->left_by(),
                    " left; clone it to read it: ",
-                   control::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
+                   process::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
 }
 
 absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -96,7 +96,7 @@ std::string SpreadingText(const control::ClusterPicture& cluster) {
   if (spread.state == State::kOff && !cluster.lopsided) return "";
   std::string text =
       absl::StrCat(Count(spread.moves_left, "segment"), " to move; ", Describe(spread), ".");
-  const std::string command = control::Command({"node", "spread"});
+  const std::string command = process::Command({"node", "spread"});
   if (spread.state == State::kOff || spread.state == State::kStopped) text += "  Next: " + command;
   if (spread.state == State::kNodeDown) text += "  To continue without it: " + command;
   return text;

@@ -13,27 +13,27 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "cli/table.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::ExitCode;
+using process::ExitCode;
 
 absl::Mutex interrupt_mutex(absl::kConstInit);
 std::optional<std::string> interrupt_message ABSL_GUARDED_BY(interrupt_mutex);
 
 nlohmann::ordered_json ErrorJson(const absl::Status& ended) {
-  const control::Story story = control::StoryOf(ended);
+  const process::Story story = process::StoryOf(ended);
   nlohmann::ordered_json error = {{"what", story.what}};
   if (!story.why.empty()) error["why"] = story.why;
   if (!story.next.empty()) error["next"] = story.next;
-  error["exit_code"] = static_cast<int>(control::ExitCodeOf(ended));
+  error["exit_code"] = static_cast<int>(process::ExitCodeOf(ended));
   return error;
 }
 
 void PrintError(const absl::Status& ended) {
-  const bool refused = control::ExitCodeOf(ended) == ExitCode::kRefused;
+  const bool refused = process::ExitCodeOf(ended) == ExitCode::kRefused;
   std::cerr << Paint(refused ? "hexad: refused: " : "hexad: ", Colour::kBad,
                      ShowsColour(STDERR_FILENO))
             << ended.message() << "\n";
@@ -56,7 +56,7 @@ int Report(const Session& session, const absl::Status& ended) {
     std::cerr << "hexad: cannot write to standard output: the output is incomplete\n";
     return static_cast<int>(ExitCode::kFailed);
   }
-  return static_cast<int>(control::ExitCodeOf(ended));
+  return static_cast<int>(process::ExitCodeOf(ended));
 }
 
 void SayInterrupted(bool json) {
@@ -71,7 +71,7 @@ void SayInterrupted(bool json) {
 }
 
 absl::Status AsInterrupted(const absl::Status& ended) {
-  if (absl::IsCancelled(ended)) return absl::CancelledError(control::StoryOf(ended).what);
+  if (absl::IsCancelled(ended)) return absl::CancelledError(process::StoryOf(ended).what);
   const absl::MutexLock lock(&interrupt_mutex);
   return absl::CancelledError(interrupt_message.value_or("interrupted"));
 }

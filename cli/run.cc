@@ -27,8 +27,8 @@
 #include "cli/table.h"
 #include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "process/command_line.h"
+#include "process/messages/explain.h"
 #include "proto/version_text.h"
 #include "servers/engines/engine.h"
 
@@ -139,10 +139,10 @@ int ReportParseError(const CLI::App& app, const CLI::ParseError& error, const Se
   }
   if (session.argv.empty() && !session.json) {
     std::cerr << app.help();
-    return static_cast<int>(control::ExitCode::kUsage);
+    return static_cast<int>(process::ExitCode::kUsage);
   }
   const std::string described = DescribeStray(at, app.remaining(true));
-  return Report(session, control::WrongUsage({described.empty() ? error.what() : described, "",
+  return Report(session, process::WrongUsage({described.empty() ? error.what() : described, "",
                                               PathOf(at) + " --help"}));
 }
 
@@ -151,9 +151,9 @@ absl::Status RunVerb(const Session& session) {
   try {
     return session.run();
   } catch (const std::exception& error) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kInternal,
-        {"the command failed unexpectedly", error.what(), control::Command({"doctor"})});
+        {"the command failed unexpectedly", error.what(), process::Command({"doctor"})});
   }
 }
 
@@ -170,7 +170,7 @@ int RunToTheEnd(const Session& session, Started ends_with_it) {
     TakeLastWord();
     KillStarted(ends_with_it);
     SayInterrupted(json);
-    _exit(static_cast<int>(control::ExitCode::kFailed));
+    _exit(static_cast<int>(process::ExitCode::kFailed));
   });
   const absl::Status ended = RunVerb(session);
   TakeLastWord();
@@ -184,7 +184,7 @@ int SayNextWords(const CLI::App& app, const std::vector<std::string>& typed) {
   for (const NextWord& next : NextWords(app, typed)) {
     std::cout << next.word << '\t' << next.what << '\n';
   }
-  return static_cast<int>(control::ExitCode::kDone);
+  return static_cast<int>(process::ExitCode::kDone);
 }
 
 }  // namespace
@@ -222,10 +222,10 @@ int Run(int argc, char** argv) {
   if (OnlyPrints(app)) std::signal(SIGPIPE, inherited);
   const char* const variable = std::getenv(kDirVariable);
   if (variable != nullptr && *variable == '\0' && app.count("--dir") == 0) {
-    return Report(session, control::WrongUsage({"HEXAD_DIR is empty", "", "set it, or unset it"}));
+    return Report(session, process::WrongUsage({"HEXAD_DIR is empty", "", "set it, or unset it"}));
   }
   // Commands name the directory unless it is .hexad, which the variable would override.
-  control::SuggestCommandsFor(variable != nullptr && session.dir == ".hexad" ? "./.hexad"
+  process::SuggestCommandsFor(variable != nullptr && session.dir == ".hexad" ? "./.hexad"
                                                                              : session.dir);
   SuggestHostCommands(session.dir);
   if (const absl::Status runs = CheckRunsOnHosts(app, session.dir); !runs.ok()) {

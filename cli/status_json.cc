@@ -173,7 +173,7 @@ Json ServerJson(const control::VolumePicture& volume) {
 
 Json ServerProblemsJson(const control::ServerStatus& status) {
   Json problems = Json::array();
-  for (const control::Story& problem : status.problems) {
+  for (const process::Story& problem : status.problems) {
     problems.push_back({{"what", problem.what}, {"why", problem.why}, {"next", problem.next}});
   }
   return problems;

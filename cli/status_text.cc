@@ -14,8 +14,8 @@
 #include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "cli/target.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
+#include "process/messages/explain.h"
 #include "proto/version_text.h"
 
 namespace hexad::cli {
@@ -281,7 +281,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
 std::string Suggestions(const control::ClusterPicture& cluster, const Findings& health) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
-    lines.push_back(control::Command(words));
+    lines.push_back(process::Command(words));
   };
   const auto down = std::ranges::find_if(cluster.nodes, [](const control::NodePicture& node) {
     return node.state == NodeState::kDown;
@@ -414,14 +414,14 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
   PrintComputes(cluster, how.colour, out);
   for (const control::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
-    for (const control::Story& problem : volume.server_status.problems) {
+    for (const process::Story& problem : volume.server_status.problems) {
       out << "  " << Paint("Server:", Colour::kWarning, how.colour) << " " << problem.what
           << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next
           << "\n";
     }
     PrintReplicas(volume, how.colour, out);
   }
-  for (const control::Story& problem : cluster.dynamodb_problems) {
+  for (const process::Story& problem : cluster.dynamodb_problems) {
     out << Paint(problem.what, Colour::kWarning, how.colour) << ": " << problem.why
         << ".  Next: " << problem.next << "\n";
   }

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "absl/strings/match.h"
-#include "control/base/paste.h"
+#include "process/messages/paste.h"
 
 namespace hexad::cli {
 
@@ -68,7 +68,7 @@ std::string SubcommandFor(const std::string& parent, const std::string& word) {
   });
   for (const Synonyms& one : kSynonyms) {
     if (parent == one.parent && absl::StrContains(one.words, " " + word + " "))
-      return one.meant == nullptr ? control::Command({"status"}) : one.meant;
+      return one.meant == nullptr ? process::Command({"status"}) : one.meant;
   }
   return "";
 }

@@ -9,12 +9,12 @@
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/value_syntax.h"
 
 namespace hexad::cli {
 
-using control::WrongUsage;
+using process::WrongUsage;
 
 absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us) {
   const auto place = compute::PlaceFromText(text, now_us);

@@ -47,5 +47,5 @@ hexad_library(hexad_dynamodb_server DIRECTORIES dynamodb/server
               LINK hexad_dynamodb_host hexad_dynamodb_http hexad_compute_server)
 
 add_executable(hexad-compute main.cc)
-target_link_libraries(hexad-compute PRIVATE hexad_dynamodb_server hexad_compute_sql hexad_process_tls hexad_storage_accept
+target_link_libraries(hexad-compute PRIVATE hexad_dynamodb_server hexad_compute_sql hexad_program_tls hexad_storage_accept
                       CLI11::CLI11)

@@ -30,16 +30,16 @@
 #include "compute/server/replica_volumes.h"
 #include "compute/server/succession.h"
 #include "compute/sql/session/server.h"
-#include "metrics/metrics_server.h"
 #include "process/backtrack_file.h"
 #include "process/cache_flags.h"
 #include "process/command_line.h"
 #include "process/freed_memory.h"
+#include "process/metrics/metrics_server.h"
 #include "process/server_process.h"
-#include "process/tls/program_tls.h"
 #include "process/users/own_filter.h"
 #include "proto/caller.h"
 #include "proto/channel.h"
+#include "proto/tls/program_tls.h"
 #include "proto/version_text.h"
 #include "topology/topology.h"
 
@@ -276,11 +276,11 @@ int Run(const Flags& flags, const sigset_t& signals) {
   if (absl::Status listed = CheckComputesFile(flags); !listed.ok()) return Fail(listed);
   topology->tls_dir = flags.tls_dir;
   const auto role = flags.replica ? proto::tls::Role::kReader : proto::tls::Role::kCompute;
-  const auto tls = process::StartTls(flags.tls_dir, role, flags.listen);
+  const auto tls = proto::tls::StartTls(flags.tls_dir, role, flags.listen);
   if (!tls.ok()) return Fail(tls.status());
   auto metrics_server = metrics::MetricsServer::Start(flags.metrics);
   if (!metrics_server.ok()) return Fail(metrics_server.status());
-  process::ExportCertificateExpiry(*tls, **metrics_server);
+  proto::tls::ExportCertificateExpiry(*tls, **metrics_server);
   if (flags.replica) return RunReplica(flags, signals, *topology, **metrics_server);
   grpc::ServerBuilder builder;
   ServeWithCallThread(builder.AddCompletionQueue());
@@ -383,7 +383,7 @@ int main(int argc, char** argv) {
   app.add_option("--topology", flags.topology, "Cluster file (TOML)")->required();
   app.add_option("--listen", flags.listen, "HOST:PORT for the gRPC ComputeService")
       ->capture_default_str();
-  app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
+  app.add_option("--tls", flags.tls_dir, hexad::proto::tls::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--sql", flags.sql, "HOST:PORT for the PostgreSQL wire protocol (default: none)");
   hexad::compute::AddDynamodbFlags(app, flags.dynamodb);

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/ask_all.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "proto/status.h"
 
 namespace hexad::control {
@@ -40,7 +40,7 @@ std::vector<bool> AdminClient::Running(std::vector<bool> asked) const {
 }
 
 AdminClient::Descriptions AdminClient::DescribeNodes(const std::vector<bool>& asked,
-                                                     bool with_segments, Millis timeout) {
+                                                     bool with_segments, process::Millis timeout) {
   v1::DescribeRequest request;
   request.set_with_segments(with_segments);
   request.set_with_pgs(with_segments);
@@ -52,14 +52,15 @@ AdminClient::Descriptions AdminClient::DescribeNodes(const std::vector<bool>& as
       });
 }
 
-absl::StatusOr<v1::NodeDescription> AdminClient::DescribeNode(size_t node, Millis timeout) {
+absl::StatusOr<v1::NodeDescription> AdminClient::DescribeNode(size_t node,
+                                                              process::Millis timeout) {
   std::vector<bool> asked(nodes_.size(), false);
   asked[node] = true;
   return DescribeNodes(asked, false, timeout)[node];
 }
 
 absl::Status AdminClient::Form(const v1::FormRequest& request, const std::vector<size_t>& to,
-                               Millis timeout) {
+                               process::Millis timeout) {
   std::vector<bool> asked(nodes_.size(), false);
   for (const size_t node : to) asked[node] = true;
   const auto answers = AskAll<v1::FormRequest, v1::NodeDescription>(
@@ -69,15 +70,16 @@ absl::Status AdminClient::Form(const v1::FormRequest& request, const std::vector
       });
   for (const size_t node : to) {
     if (answers[node].ok()) continue;
-    return Failed(answers[node].status().code(),
-                  {absl::StrCat(nodes_[node].id, " did not join the cluster"),
-                   std::string(answers[node].status().message()), Command({"doctor"})});
+    return process::Failed(
+        answers[node].status().code(),
+        {absl::StrCat(nodes_[node].id, " did not join the cluster"),
+         std::string(answers[node].status().message()), process::Command({"doctor"})});
   }
   return absl::OkStatus();
 }
 
 AdminClient::Names AdminClient::ListNames(uint64_t cluster, const std::vector<bool>& asked,
-                                          Millis timeout) {
+                                          process::Millis timeout) {
   const std::vector<bool> running = Running(asked);
   std::vector<v1::NodeService::Stub*> nodes;
   nodes.reserve(nodes_.size());
@@ -87,7 +89,8 @@ AdminClient::Names AdminClient::ListNames(uint64_t cluster, const std::vector<bo
   return ReadNames(nodes, cluster, timeout);
 }
 
-absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute, Millis timeout) {
+absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute,
+                                                    process::Millis timeout) {
   if (absl::Status runs = CheckComputeRuns(compute); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
@@ -99,7 +102,7 @@ absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute, 
 
 ComputeRecord AdminClient::Writer() {
   enum Claim { kIsDown, kStandsBy, kIsSilent, kWrites };
-  constexpr Millis kRoleTimeout{1'000};
+  constexpr process::Millis kRoleTimeout{1'000};
   const std::vector<ComputeRecord>& computes = connections_.spec().computes;
   if (computes.empty()) return {.id = kCompute, .az = ""};
   ComputeRecord writer = computes.front();
@@ -122,7 +125,8 @@ ComputeRecord AdminClient::Writer() {
 
 // One call to the compute that writes.
 template <class Answer, class Request, class Method>
-absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request, Millis timeout) {
+absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request,
+                                        process::Millis timeout) {
   const std::string writer = Writer().id;
   if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;
@@ -133,7 +137,7 @@ absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request, M
   return answer;
 }
 
-absl::StatusOr<v1::ComputeDescription> AdminClient::DescribeCompute(Millis timeout,
+absl::StatusOr<v1::ComputeDescription> AdminClient::DescribeCompute(process::Millis timeout,
                                                                     const std::string& history_of) {
   v1::ComputeDescribeRequest request;
   request.set_history_of(history_of);
@@ -141,12 +145,12 @@ absl::StatusOr<v1::ComputeDescription> AdminClient::DescribeCompute(Millis timeo
 }
 
 absl::StatusOr<v1::RecentCommitsAnswer> AdminClient::RecentCommits(
-    const v1::RecentCommitsRequest& request, Millis timeout) {
+    const v1::RecentCommitsRequest& request, process::Millis timeout) {
   return Ask<v1::RecentCommitsAnswer>(&v1::ComputeService::Stub::RecentCommits, request, timeout);
 }
 
-absl::StatusOr<Lsn> AdminClient::PinReadPoint(const std::string& volume, Millis ttl,
-                                              Millis timeout) {
+absl::StatusOr<Lsn> AdminClient::PinReadPoint(const std::string& volume, process::Millis ttl,
+                                              process::Millis timeout) {
   v1::PinReadPointRequest request;
   request.set_volume(volume);
   request.set_ttl_ms(static_cast<uint64_t>(ttl.count()));
@@ -157,28 +161,28 @@ absl::StatusOr<Lsn> AdminClient::PinReadPoint(const std::string& volume, Millis 
 }
 
 absl::StatusOr<v1::LocateAnswer> AdminClient::Locate(const v1::LocateRequest& request,
-                                                     Millis timeout) {
+                                                     process::Millis timeout) {
   return Ask<v1::LocateAnswer>(&v1::ComputeService::Stub::Locate, request, timeout);
 }
 
 absl::StatusOr<v1::BacktrackAnswer> AdminClient::Backtrack(const v1::BacktrackRequest& request,
-                                                           Millis timeout) {
+                                                           process::Millis timeout) {
   return Ask<v1::BacktrackAnswer>(&v1::ComputeService::Stub::Backtrack, request, timeout);
 }
 
 absl::StatusOr<v1::CloneVolumeAnswer> AdminClient::CloneVolume(
-    const v1::CloneVolumeRequest& request, Millis timeout) {
+    const v1::CloneVolumeRequest& request, process::Millis timeout) {
   return Ask<v1::CloneVolumeAnswer>(&v1::ComputeService::Stub::CloneVolume, request, timeout);
 }
 
-absl::Status AdminClient::OpenVolume(const std::string& volume, Millis timeout) {
+absl::Status AdminClient::OpenVolume(const std::string& volume, process::Millis timeout) {
   v1::OpenVolumeRequest request;
   request.set_name(volume);
   return Ask<v1::OpenVolumeAnswer>(&v1::ComputeService::Stub::OpenVolume, request, timeout)
       .status();
 }
 
-absl::Status AdminClient::CloseVolume(const std::string& volume, Millis timeout) {
+absl::Status AdminClient::CloseVolume(const std::string& volume, process::Millis timeout) {
   v1::CloseVolumeRequest request;
   request.set_name(volume);
   return Ask<v1::CloseVolumeAnswer>(&v1::ComputeService::Stub::CloseVolume, request, timeout)
@@ -186,17 +190,18 @@ absl::Status AdminClient::CloseVolume(const std::string& volume, Millis timeout)
 }
 
 absl::StatusOr<v1::WritePagesAnswer> AdminClient::WritePages(const v1::WritePagesRequest& request,
-                                                             Millis timeout) {
+                                                             process::Millis timeout) {
   return Ask<v1::WritePagesAnswer>(&v1::ComputeService::Stub::WritePages, request, timeout);
 }
 
-absl::Status AdminClient::SetRetention(const v1::SetRetentionRequest& request, Millis timeout) {
+absl::Status AdminClient::SetRetention(const v1::SetRetentionRequest& request,
+                                       process::Millis timeout) {
   return Ask<v1::SetRetentionAnswer>(&v1::ComputeService::Stub::SetRetention, request, timeout)
       .status();
 }
 
 absl::StatusOr<v1::ReadPagesAnswer> AdminClient::ReadPage(const v1::ReadPagesRequest& request,
-                                                          Millis timeout) {
+                                                          process::Millis timeout) {
   const std::string writer = Writer().id;
   if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;

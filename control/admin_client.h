@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/connections.h"
 #include "control/name_list.h"
+#include "process/wait.h"
 #include "proto/compute.grpc.pb.h"
 #include "proto/node.grpc.pb.h"
 #include "quorum/base/types.h"
@@ -26,43 +26,48 @@ class AdminClient {
 
   using Descriptions = std::vector<absl::StatusOr<v1::NodeDescription>>;
   // Answer i is that of node i of the spec; `asked[i]` false leaves it out (UNAVAILABLE).
-  Descriptions DescribeNodes(const std::vector<bool>& asked, bool with_segments, Millis timeout);
-  absl::StatusOr<v1::NodeDescription> DescribeNode(size_t node, Millis timeout);
+  Descriptions DescribeNodes(const std::vector<bool>& asked, bool with_segments,
+                             process::Millis timeout);
+  absl::StatusOr<v1::NodeDescription> DescribeNode(size_t node, process::Millis timeout);
   // Sends the same roster to each node in `to`; OK when all of them belong to the cluster.
-  absl::Status Form(const v1::FormRequest& request, const std::vector<size_t>& to, Millis timeout);
+  absl::Status Form(const v1::FormRequest& request, const std::vector<size_t>& to,
+                    process::Millis timeout);
   // Every name that some node of `asked` knows to be registered, with its value, and which nodes
   // answered. The ballots of a write quorum are not counted, so this is for showing, never for
   // deciding what a register holds.
   using Names = NameList;
-  Names ListNames(uint64_t cluster, const std::vector<bool>& asked, Millis timeout);
+  Names ListNames(uint64_t cluster, const std::vector<bool>& asked, process::Millis timeout);
   // What the compute with this id says of itself.
-  absl::StatusOr<v1::ComputeRole> RoleOf(const std::string& compute, Millis timeout);
+  absl::StatusOr<v1::ComputeRole> RoleOf(const std::string& compute, process::Millis timeout);
   // The compute that writes now, which gets all calls below. During a takeover it is one that runs.
   // It has no address if the spec lists no compute.
   ComputeRecord Writer();
   // `history_of`: the volume whose histories are wanted, step by step.
-  absl::StatusOr<v1::ComputeDescription> DescribeCompute(Millis timeout,
+  absl::StatusOr<v1::ComputeDescription> DescribeCompute(process::Millis timeout,
                                                          const std::string& history_of = "");
   // The newest commits of a volume that the compute has open, with who acknowledged them when, and
   // what each second of the last hour was like (proto/compute.proto says what is counted).
   absl::StatusOr<v1::RecentCommitsAnswer> RecentCommits(const v1::RecentCommitsRequest& request,
-                                                        Millis timeout);
-  absl::StatusOr<v1::LocateAnswer> Locate(const v1::LocateRequest& request, Millis timeout);
+                                                        process::Millis timeout);
+  absl::StatusOr<v1::LocateAnswer> Locate(const v1::LocateRequest& request,
+                                          process::Millis timeout);
   absl::StatusOr<v1::BacktrackAnswer> Backtrack(const v1::BacktrackRequest& request,
-                                                Millis timeout);
+                                                process::Millis timeout);
   absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(const v1::CloneVolumeRequest& request,
-                                                    Millis timeout);
+                                                    process::Millis timeout);
   // Opened for writing by the compute.
-  absl::Status OpenVolume(const std::string& volume, Millis timeout);
-  absl::Status CloseVolume(const std::string& volume, Millis timeout);
-  absl::Status SetRetention(const v1::SetRetentionRequest& request, Millis timeout);
+  absl::Status OpenVolume(const std::string& volume, process::Millis timeout);
+  absl::Status CloseVolume(const std::string& volume, process::Millis timeout);
+  absl::Status SetRetention(const v1::SetRetentionRequest& request, process::Millis timeout);
   // One page at `read_point` (0: VDL).
-  absl::StatusOr<v1::ReadPagesAnswer> ReadPage(const v1::ReadPagesRequest& request, Millis timeout);
+  absl::StatusOr<v1::ReadPagesAnswer> ReadPage(const v1::ReadPagesRequest& request,
+                                               process::Millis timeout);
   // One MTR, through the compute that has the volume open.
   absl::StatusOr<v1::WritePagesAnswer> WritePages(const v1::WritePagesRequest& request,
-                                                  Millis timeout);
+                                                  process::Millis timeout);
   // The newest durable read point of a volume that the compute has open, kept readable for `ttl`.
-  absl::StatusOr<Lsn> PinReadPoint(const std::string& volume, Millis ttl, Millis timeout);
+  absl::StatusOr<Lsn> PinReadPoint(const std::string& volume, process::Millis ttl,
+                                   process::Millis timeout);
 
  private:
   // OK unless the process is known to be down.
@@ -71,7 +76,7 @@ class AdminClient {
   // Without the nodes that do not run.
   std::vector<bool> Running(std::vector<bool> asked) const;
   template <class Answer, class Request, class Method>
-  absl::StatusOr<Answer> Ask(Method method, const Request& request, Millis timeout);
+  absl::StatusOr<Answer> Ask(Method method, const Request& request, process::Millis timeout);
 
   struct NodeStub {
     std::string id;

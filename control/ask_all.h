@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "proto/status.h"
 
 namespace hexad::control {
@@ -26,7 +26,8 @@ struct Call {
 // Starts a call on every asked node, and waits for all of them.
 template <class Request, class Answer, class Start>
 std::vector<absl::StatusOr<Answer>> AskAll(size_t nodes, const std::vector<bool>& asked,
-                                           const Request& request, Millis timeout, Start start) {
+                                           const Request& request, process::Millis timeout,
+                                           Start start) {
   std::vector<Call<Answer>> calls(nodes);
   std::latch done(static_cast<ptrdiff_t>(nodes));
   for (size_t i = 0; i < nodes; ++i) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "control/admin_client.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 
@@ -23,7 +23,8 @@ std::vector<proto::Caller> MergeCallers(const AdminClient::Descriptions& nodes, 
   return callers;
 }
 
-absl::StatusOr<std::vector<proto::Caller>> ListCallers(const Cluster& cluster, Millis timeout) {
+absl::StatusOr<std::vector<proto::Caller>> ListCallers(const Cluster& cluster,
+                                                       process::Millis timeout) {
   std::vector<bool> asked;
   bool any_asked = false;
   for (const topology::TopologyNode& node : cluster.spec().topology.nodes) {
@@ -32,9 +33,9 @@ absl::StatusOr<std::vector<proto::Caller>> ListCallers(const Cluster& cluster, M
   }
   const auto nodes = cluster.client().DescribeNodes(asked, /*with_segments=*/false, timeout);
   if (any_asked && std::ranges::none_of(nodes, [](const auto& node) { return node.ok(); })) {
-    return Failed(
-        absl::StatusCode::kUnavailable,
-        {"cannot find the cluster's writers", "no storage node responds", Command({"doctor"})});
+    return process::Failed(absl::StatusCode::kUnavailable,
+                           {"cannot find the cluster's writers", "no storage node responds",
+                            process::Command({"doctor"})});
   }
   return MergeCallers(nodes, cluster.spec().id);
 }

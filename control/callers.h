@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/cluster.h"
+#include "process/wait.h"
 #include "proto/caller.h"
 
 namespace hexad::v1 {
@@ -19,6 +19,7 @@ std::vector<proto::Caller> MergeCallers(
     const std::vector<absl::StatusOr<v1::NodeDescription>>& nodes, ClusterId cluster);
 
 // Empty if all nodes are known to be down or paused. UNAVAILABLE if none of the others responds.
-absl::StatusOr<std::vector<proto::Caller>> ListCallers(const Cluster& cluster, Millis timeout);
+absl::StatusOr<std::vector<proto::Caller>> ListCallers(const Cluster& cluster,
+                                                       process::Millis timeout);
 
 }  // namespace hexad::control

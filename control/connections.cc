@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/engine.h"
 #include "compute/io/grpc_node_calls.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "proto/channel.h"
 #include "proto/tls/credentials.h"
 
@@ -29,8 +29,8 @@ class OffsetClockCalls final : public compute::GrpcNodeCalls {
 };
 
 absl::Status NodesUnreachable(const absl::Status& cause) {
-  return Failed(cause.code(), {"cannot reach the cluster's storage nodes",
-                               std::string(cause.message()), Command({"up"})});
+  return process::Failed(cause.code(), {"cannot reach the cluster's storage nodes",
+                                        std::string(cause.message()), process::Command({"up"})});
 }
 
 proto::ConnectTimeout ConnectTimeoutFor(ProcessState peer) {
@@ -56,8 +56,9 @@ absl::Status Connections::CheckSomeNodeRuns() const {
   for (const topology::TopologyNode& node : spec_->topology.nodes) {
     if (StateOf(node.id.value()) != ProcessState::kDown) return absl::OkStatus();
   }
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("the cluster in ", spec_->source, " is down"), "", Command({"up"})});
+  return process::Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat("the cluster in ", spec_->source, " is down"), "", process::Command({"up"})});
 }
 
 absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngine() const {

@@ -33,13 +33,14 @@ struct MountCall {
 
   const Connections& cluster;
   const proto::Caller& mount;
-  Millis timeout;
+  process::Millis timeout;
 };
 
 }  // namespace
 
 std::vector<MountReport> DescribeMounts(const Connections& cluster,
-                                        const std::vector<proto::Caller>& callers, Millis timeout) {
+                                        const std::vector<proto::Caller>& callers,
+                                        process::Millis timeout) {
   std::vector<std::future<MountReport>> calls;
   for (const proto::Caller& caller : callers) {
     if (caller.kind != proto::kMountCaller) continue;
@@ -74,26 +75,27 @@ const MountReport* WritingMount(const std::vector<MountReport>& mounts, const st
 absl::StatusOr<v1::RecentCommitsAnswer> RecentMountCommits(const Connections& cluster,
                                                            const proto::Caller& mount,
                                                            const v1::RecentCommitsRequest& commits,
-                                                           Millis timeout) {
+                                                           process::Millis timeout) {
   v1::MountCommitsRequest request;
   *request.mutable_commits() = commits;
   return MountCall{cluster, mount, timeout}.Run(&v1::MountService::Stub::RecentCommits, request);
 }
 
 absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
-                                                  const proto::Caller& mount, Millis timeout) {
+                                                  const proto::Caller& mount,
+                                                  process::Millis timeout) {
   return MountCall{cluster, mount, timeout}.Run(&v1::MountService::Stub::Flush, v1::MountRequest());
 }
 
 absl::Status PauseMountExpiry(const Connections& cluster, const proto::Caller& mount,
-                              Millis timeout) {
+                              process::Millis timeout) {
   return MountCall{cluster, mount, timeout}
       .Run(&v1::MountService::Stub::PauseExpiry, v1::MountRequest())
       .status();
 }
 
 absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
-                               const quorum::Retention& retention, Millis timeout) {
+                               const quorum::Retention& retention, process::Millis timeout) {
   v1::MountRetentionRequest request;
   request.set_window_ms(retention.window_ms);
   request.set_log_bytes(retention.log_bytes);

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/connections.h"
+#include "process/wait.h"
 #include "proto/caller.h"
 #include "proto/mount.pb.h"
 
@@ -20,7 +20,8 @@ struct MountReport {
 
 // Asks those of `callers` that are mounts, in parallel.
 std::vector<MountReport> DescribeMounts(const Connections& cluster,
-                                        const std::vector<proto::Caller>& callers, Millis timeout);
+                                        const std::vector<proto::Caller>& callers,
+                                        process::Millis timeout);
 // Among the responding mounts that have the volume open and are not fenced, the one with the newest
 // epoch. Null if there is none.
 const MountReport* WritingMount(const std::vector<MountReport>& mounts, const std::string& volume);
@@ -28,12 +29,13 @@ const MountReport* WritingMount(const std::vector<MountReport>& mounts, const st
 absl::StatusOr<v1::RecentCommitsAnswer> RecentMountCommits(const Connections& cluster,
                                                            const proto::Caller& mount,
                                                            const v1::RecentCommitsRequest& commits,
-                                                           Millis timeout);
+                                                           process::Millis timeout);
 absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
-                                                  const proto::Caller& mount, Millis timeout);
+                                                  const proto::Caller& mount,
+                                                  process::Millis timeout);
 absl::Status PauseMountExpiry(const Connections& cluster, const proto::Caller& mount,
-                              Millis timeout);
+                              process::Millis timeout);
 absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
-                               const quorum::Retention& retention, Millis timeout);
+                               const quorum::Retention& retention, process::Millis timeout);
 
 }  // namespace hexad::control

@@ -8,17 +8,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/servers/candidates.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 namespace {
 
-constexpr Millis kFindMountTimeout{2'000};
-constexpr Millis kFlushTimeout{15'000};
+constexpr process::Millis kFindMountTimeout{2'000};
+constexpr process::Millis kFlushTimeout{15'000};
 constexpr char kOrUseEarlierTime[] = "; an earlier time, such as -1s, needs no flush";
 
 std::string NoResponseFrom(const MountReport& mount) {
@@ -44,7 +44,7 @@ bool IsOnAnotherHost(const MountReport& mount) {
 
 absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& volume) {
   auto callers = ListCallers(cluster, kFindMountTimeout);
-  if (!callers.ok()) return absl::UnavailableError(StoryOf(callers.status()).why);
+  if (!callers.ok()) return absl::UnavailableError(process::StoryOf(callers.status()).why);
   const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
   std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);
@@ -59,9 +59,10 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
   // Nodes forget their callers when they restart, and older mounts do not announce themselves.
   const ProcessState local = LocalMountState(cluster, volume);
   if (local == ProcessState::kPaused) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("the mount of ", volume, " cannot flush its writes"),
-                   "it is paused", absl::StrCat(Command({"resume", volume}), kOrUseEarlierTime)});
+    return process::Failed(
+        absl::StatusCode::kUnavailable,
+        {absl::StrCat("the mount of ", volume, " cannot flush its writes"), "it is paused",
+         absl::StrCat(process::Command({"resume", volume}), kOrUseEarlierTime)});
   }
   if (hung != mounts.end()) return absl::UnavailableError(NoResponseFrom(*hung));
   const auto responded = [](const MountReport& mount) { return mount.description.ok(); };
@@ -83,18 +84,19 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
 absl::StatusOr<MountFlush> FlushMount(const Cluster& cluster, const std::string& volume) {
   absl::StatusOr<MountFlush> last;
   // A mount that is exiting fails the call. The next attempt finds its successor, or no mount.
-  absl::Status done =
-      WaitUntil({"a flush", kFlushTimeout, "", cluster.progress().interrupted},
-                [&]() -> absl::StatusOr<bool> {
-                  last = TryFlush(cluster, volume);
-                  return last.ok() || LocalMountState(cluster, volume) == ProcessState::kPaused;
-                });
+  absl::Status done = process::WaitUntil(
+      {"a flush", kFlushTimeout, "", cluster.progress().interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        last = TryFlush(cluster, volume);
+        return last.ok() || LocalMountState(cluster, volume) == ProcessState::kPaused;
+      });
   if (done.ok()) return last;
   if (!absl::IsDeadlineExceeded(done)) return done;
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("the mount of ", volume, " did not flush its writes"),
-                 absl::StrCat("it may be paused or lack a write quorum: ", last.status().message()),
-                 absl::StrCat(Command({"doctor"}), kOrUseEarlierTime)});
+  return process::Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat("the mount of ", volume, " did not flush its writes"),
+       absl::StrCat("it may be paused or lack a write quorum: ", last.status().message()),
+       absl::StrCat(process::Command({"doctor"}), kOrUseEarlierTime)});
 }
 
 }  // namespace hexad::control

@@ -27,7 +27,7 @@ void KeepNewest(const v1::ReadRegistersAnswer::Entry& entry,
 }  // namespace
 
 NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
-                   Millis timeout) {
+                   process::Millis timeout) {
   v1::ReadRegistersRequest request;
   request.set_cluster(cluster);
   request.set_prefix(kNamePrefix);

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "proto/node.grpc.pb.h"
 
 namespace hexad::control {
@@ -19,6 +19,6 @@ struct NameList {
 // Asks these nodes, in pages; nullptr stands for one that is not asked. The highest accepted ballot
 // that anybody shows wins; a name whose value is empty was dropped.
 NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
-                   Millis timeout);
+                   process::Millis timeout);
 
 }  // namespace hexad::control

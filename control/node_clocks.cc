@@ -8,12 +8,12 @@
 
 #include "compute/io/clocks.h"
 #include "control/ask_all.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "proto/node.grpc.pb.h"
 
 namespace hexad::control {
 
-std::vector<NodeProbe> ProbeNodes(const Connections& cluster, Millis timeout) {
+std::vector<NodeProbe> ProbeNodes(const Connections& cluster, process::Millis timeout) {
   std::vector<std::unique_ptr<v1::NodeService::Stub>> stubs;
   for (const topology::TopologyNode& node : cluster.spec().topology.nodes) {
     stubs.push_back(v1::NodeService::NewStub(cluster.ToNode(node)));
@@ -60,17 +60,18 @@ std::optional<int64_t> MedianOffsetUs(const std::vector<NodeProbe>& probes) {
 absl::StatusOr<int64_t> ClockOffsetUs(const Connections& cluster) {
   if (cluster.supervisor() != nullptr) return 0;
   // An unreachable host costs the whole timeout, so the first one is short.
-  for (const Millis timeout : {Millis(500), Millis(5'000)}) {
+  for (const process::Millis timeout : {process::Millis(500), process::Millis(5'000)}) {
     const std::vector<NodeProbe> probes = ProbeNodes(cluster, timeout);
     const auto responses = std::count_if(probes.begin(), probes.end(), [](const NodeProbe& probe) {
       return probe.description.ok();
     });
     const bool enough =
-        responses * 2 > std::ssize(probes) || (responses > 0 && timeout > Millis(500));
+        responses * 2 > std::ssize(probes) || (responses > 0 && timeout > process::Millis(500));
     if (enough) return MedianOffsetUs(probes).value_or(0);
   }
-  return Failed(absl::StatusCode::kUnavailable,
-                {"cannot read the nodes' clocks", "no node responds", Command({"doctor"})});
+  return process::Failed(
+      absl::StatusCode::kUnavailable,
+      {"cannot read the nodes' clocks", "no node responds", process::Command({"doctor"})});
 }
 
 }  // namespace hexad::control

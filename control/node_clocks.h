@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/connections.h"
+#include "process/wait.h"
 #include "proto/node.pb.h"
 
 namespace hexad::control {
@@ -21,7 +21,7 @@ struct NodeProbe {
 };
 
 // Describes all nodes at once, in the order of the spec. It does not consult the supervisor.
-std::vector<NodeProbe> ProbeNodes(const Connections& cluster, Millis timeout);
+std::vector<NodeProbe> ProbeNodes(const Connections& cluster, process::Millis timeout);
 
 // The lower median. Nothing for an empty list.
 std::optional<int64_t> MedianOf(std::vector<int64_t> values);

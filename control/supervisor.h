@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "control/base/processes.h"
+#include "control/processes.h"
 
 namespace hexad::control {
 

@@ -7,22 +7,22 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/mount_flush.h"
 #include "control/node_clocks.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
+#include "process/messages/explain.h"
+#include "process/micros_since.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
 
-constexpr Millis kBacktrack{30'000};
-constexpr Millis kClone{50'000};
-constexpr Millis kRetain{15'000};
+constexpr process::Millis kBacktrack{30'000};
+constexpr process::Millis kClone{50'000};
+constexpr process::Millis kRetain{15'000};
 
 absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
                                                 const v1::CloneVolumeRequest& request,
@@ -43,7 +43,7 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
   v1::CloneVolumeAnswer answer;
   answer.mutable_forked_at()->set_lsn(cloned->forked_at.lsn.value());
   answer.mutable_forked_at()->set_time_us(cloned->forked_at.time.value());
-  answer.set_clone_us(MicrosSince(began));
+  answer.set_clone_us(process::MicrosSince(began));
   return answer;
 }
 
@@ -66,13 +66,14 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const 
   if (left != nullptr && !quorum::ContainsBranch(status.history->path, *left)) {
     answer.set_newest_left(left->end.at.value());
   }
-  answer.set_backtrack_us(MicrosSince(began));
+  answer.set_backtrack_us(process::MicrosSince(began));
   (*opened)->Close();
   return answer;
 }
 
 absl::StatusOr<std::vector<MountReport>> MountsOfVolume(const Cluster& cluster,
-                                                        const std::string& volume, Millis timeout) {
+                                                        const std::string& volume,
+                                                        process::Millis timeout) {
   ASSIGN_OR_RETURN(std::vector<proto::Caller> callers, ListCallers(cluster, timeout));
   std::erase_if(callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   return DescribeMounts(cluster, callers, timeout);
@@ -80,7 +81,7 @@ absl::StatusOr<std::vector<MountReport>> MountsOfVolume(const Cluster& cluster,
 
 absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
                         const quorum::Retention& retention, bool may_be_mounted) {
-  constexpr Millis kFindMount{2'000};
+  constexpr process::Millis kFindMount{2'000};
   ASSIGN_OR_RETURN(const auto mounts, MountsOfVolume(cluster, volume, kFindMount));
   if (const MountReport* writer = WritingMount(mounts, volume)) {
     return SetMountRetention(cluster, writer->caller, retention, kRetain);
@@ -121,7 +122,7 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(const Cluster& cluster, const std:
 }
 
 absl::Status PauseExpiry(const Cluster& cluster, const std::string& volume) {
-  constexpr Millis kPause{1'000};  // an unreachable host costs all of it
+  constexpr process::Millis kPause{1'000};  // an unreachable host costs all of it
   ASSIGN_OR_RETURN(const auto mounts, MountsOfVolume(cluster, volume, kPause));
   const MountReport* writer = WritingMount(mounts, volume);
   return writer == nullptr ? absl::OkStatus() : PauseMountExpiry(cluster, writer->caller, kPause);
@@ -138,8 +139,8 @@ absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
   absl::Status set = open.ok() ? cluster.client().SetRetention(request, kRetain)
                                : RetainHere(cluster, volume, retention, may_be_mounted);
   if (set.ok()) return set;
-  return Failed(set.code(), {absl::StrCat("the retention of ", volume, " was not changed"),
-                             std::string(set.message()), Command({"status"})});
+  return process::Failed(set.code(), {absl::StrCat("the retention of ", volume, " was not changed"),
+                                      std::string(set.message()), process::Command({"status"})});
 }
 
 absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volume) {

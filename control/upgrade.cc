@@ -10,15 +10,15 @@
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
 #include "control/ask_all.h"
-#include "control/base/explain.h"
 #include "control/callers.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
 
-constexpr Millis kDescribeReleaseTimeout{3'000};
-constexpr Millis kRaiseLevelTimeout{30'000};
-constexpr Millis kNewNodesTimeout{10'000};
+constexpr process::Millis kDescribeReleaseTimeout{3'000};
+constexpr process::Millis kRaiseLevelTimeout{30'000};
+constexpr process::Millis kNewNodesTimeout{10'000};
 
 NodeRelease ReleaseOfNode(const std::string& id, const absl::StatusOr<v1::NodeDescription>& said,
                           ClusterId cluster) {
@@ -69,11 +69,12 @@ absl::Status RaiseLevel(const Cluster& cluster, uint32_t level) {
       });
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (answers[i].ok()) continue;
-    return Failed(answers[i].status().code(),
-                  {absl::StrCat(nodes[i].id.value(), " has not stored level ", level,
-                                "; other nodes may have, so do not roll back"),
-                   std::string(answers[i].status().message()),
-                   "remove the cause, and repeat " + Command({"upgrade", "--finish"})});
+    return process::Failed(
+        answers[i].status().code(),
+        {absl::StrCat(nodes[i].id.value(), " has not stored level ", level,
+                      "; other nodes may have, so do not roll back"),
+         std::string(answers[i].status().message()),
+         "remove the cause, and repeat " + process::Command({"upgrade", "--finish"})});
   }
   return absl::OkStatus();
 }
@@ -84,15 +85,15 @@ absl::Status RaiseNewCluster(const Cluster& cluster) {
     view = LookAtReleases(cluster);
     return std::ranges::all_of(view.nodes, &std::string::empty, &NodeRelease::error);
   };
-  absl::Status waited =
-      WaitUntil({"the nodes", kNewNodesTimeout, "", cluster.progress().interrupted}, all_respond);
+  absl::Status waited = process::WaitUntil(
+      {"the nodes", kNewNodesTimeout, "", cluster.progress().interrupted}, all_respond);
   if (absl::IsCancelled(waited)) return waited;
   const UpgradePlan plan = PlanUpgrade(view);
   if (plan.state == UpgradeState::kReady) return RaiseLevel(cluster, plan.target);
   if (plan.state == UpgradeState::kBlocked) {
     cluster.progress().say(absl::StrCat("the cluster stays at level ", plan.level, ", because ",
                                         plan.blockers.front(),
-                                        ".  Later: ", Command({"upgrade", "--finish"})));
+                                        ".  Later: ", process::Command({"upgrade", "--finish"})));
   }
   return absl::OkStatus();
 }
@@ -102,7 +103,7 @@ absl::Status RequireLevel(const Cluster& cluster, uint32_t level, const std::str
   const std::vector<bool> all(spec.topology.nodes.size(), true);
   uint32_t highest = 0;
   // One node's word is enough, so at first a hung one is not waited for long.
-  for (const Millis timeout : {Millis(500), 2 * kDescribeReleaseTimeout}) {
+  for (const process::Millis timeout : {process::Millis(500), 2 * kDescribeReleaseTimeout}) {
     const auto said = cluster.client().DescribeNodes(all, /*with_segments=*/false, timeout);
     for (size_t i = 0; i < said.size(); ++i) {
       const std::string& id = spec.topology.nodes[i].id.value();
@@ -111,14 +112,15 @@ absl::Status RequireLevel(const Cluster& cluster, uint32_t level, const std::str
     if (highest >= level) return absl::OkStatus();
   }
   if (highest == 0) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("no storage node of ", spec.source, " responds"), "", ""});
+    return process::Failed(absl::StatusCode::kUnavailable,
+                           {absl::StrCat("no storage node of ", spec.source, " responds"), "", ""});
   }
   const bool is_directory = !spec.computes.empty();
-  return Refused({absl::StrCat(what, " needs cluster level ", level),
-                  absl::StrCat(spec.source, " is at level ", highest,
-                               "; after raising it, you cannot go back to the previous release"),
-                  Command({"upgrade", "--finish", "--dir", is_directory ? spec.source : "DIR"})});
+  return process::Refused(
+      {absl::StrCat(what, " needs cluster level ", level),
+       absl::StrCat(spec.source, " is at level ", highest,
+                    "; after raising it, you cannot go back to the previous release"),
+       process::Command({"upgrade", "--finish", "--dir", is_directory ? spec.source : "DIR"})});
 }
 
 }  // namespace hexad::control

@@ -5,14 +5,14 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/upgrade_plan.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
 // A caller without a connection counts for so long after its last call.
-inline constexpr Millis kCallerCountsFor{10'000};
+inline constexpr process::Millis kCallerCountsFor{10'000};
 
 // REQUIRES: the cluster is formed.
 UpgradeView LookAtReleases(const Cluster& cluster);

@@ -4,7 +4,7 @@
 #include "compute/io/clocks.h"
 #include "compute/repair/catalog.h"
 #include "compute/repair/drops.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
@@ -14,8 +14,8 @@ absl::StatusOr<compute::VolumeEntry> FindVolume(const Connections& cluster,
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
   auto volume = engine->Find(name);
   if (!absl::IsNotFound(volume.status())) return volume;
-  return Failed(absl::StatusCode::kNotFound,
-                {"there is no volume " + name, "", Command({"volume", "list"})});
+  return process::Failed(absl::StatusCode::kNotFound,
+                         {"there is no volume " + name, "", process::Command({"volume", "list"})});
 }
 
 absl::Status ChangeVolumePolicy(const Connections& cluster, const compute::VolumeEntry& volume,
@@ -65,9 +65,9 @@ absl::Status DropFoundVolume(const Connections& cluster, const compute::VolumeEn
 absl::Status RefuseIfProtected(const Connections& cluster, const std::string& name) {
   const auto volume = FindVolume(cluster, name);
   if (!volume.ok() || !volume->policy.is_protected) return absl::OkStatus();
-  return Refused({absl::StrCat("volume ", name, " is protected"),
-                  "it cannot be dropped, reset or backtracked, even with --force",
-                  Command({"volume", "unprotect", name})});
+  return process::Refused({absl::StrCat("volume ", name, " is protected"),
+                           "it cannot be dropped, reset or backtracked, even with --force",
+                           process::Command({"volume", "unprotect", name})});
 }
 
 }  // namespace hexad::control

@@ -2,30 +2,31 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
 
-Story WhyNotPrimary(const quorum::ReplicationState& state, const std::string& volume) {
+process::Story WhyNotPrimary(const quorum::ReplicationState& state, const std::string& volume) {
   if (state.role == quorum::VolumeRole::kMirror) {
-    return {absl::StrCat("volume ", volume, " is a mirror"), "only its primary can be changed",
-            absl::StrCat("work on a clone: ", Command({"clone", volume, "NEW"}),
-                         "; or make it the primary: ", Command({"mirror", "switch", volume}))};
+    return {
+        absl::StrCat("volume ", volume, " is a mirror"), "only its primary can be changed",
+        absl::StrCat("work on a clone: ", process::Command({"clone", volume, "NEW"}),
+                     "; or make it the primary: ", process::Command({"mirror", "switch", volume}))};
   }
   if (state.role == quorum::VolumeRole::kRestoring) {
     return {absl::StrCat("volume ", volume, " is not completely restored"),
             "its restore is still running, or was interrupted",
-            "run the same restore again, or: " + Command({"volume", "drop", volume})};
+            "run the same restore again, or: " + process::Command({"volume", "drop", volume})};
   }
   const std::string what = absl::StrCat("volume ", volume, " is no longer the primary");
   if (state.successor != TimelineId()) {
     return {what, "a switch has demoted it, and has not finished",
             absl::StrCat("run the switch again in the mirror's cluster; if that is lost: ",
-                         Command({"mirror", "promote", volume}))};
+                         process::Command({"mirror", "promote", volume}))};
   }
   return {what, "its mirror was promoted",
-          "follow the new primary: " + Command({"mirror", "start", volume})};
+          "follow the new primary: " + process::Command({"mirror", "start", volume})};
 }
 
 }  // namespace
@@ -41,7 +42,7 @@ absl::StatusOr<quorum::ReplicationState> ReadReplication(compute::Cluster& engin
 
 absl::Status CheckPrimary(const quorum::ReplicationState& state, const std::string& volume) {
   if (state.is_primary()) return absl::OkStatus();
-  absl::Status refused = Refused(WhyNotPrimary(state, volume));
+  absl::Status refused = process::Refused(WhyNotPrimary(state, volume));
   refused.SetPayload(quorum::kVolumeRolePayload, absl::Cord());
   return refused;
 }

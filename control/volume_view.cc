@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_state.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/node_clocks.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
@@ -19,14 +19,15 @@ backtrack::ForkTarget TargetOf(const v1::Target& target) {
 
 absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std::string& volume,
                                               Histories histories) {
-  constexpr Millis kDescribe{2'000};
+  constexpr process::Millis kDescribe{2'000};
   AdminClient client(cluster);  // an older channel may still be backing off after a restart
   const auto compute =
       client.DescribeCompute(kDescribe, histories == Histories::kTell ? volume : "");
   if (!compute.ok() && cluster.WriterState() != ProcessState::kDown) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("cannot ask the compute whether it has volume ", volume, " open"),
-                   std::string(compute.status().message()), Command({"status"})});
+    return process::Failed(
+        absl::StatusCode::kUnavailable,
+        {absl::StrCat("cannot ask the compute whether it has volume ", volume, " open"),
+         std::string(compute.status().message()), process::Command({"status"})});
   }
   if (compute.ok()) {
     const auto& volumes = compute->volumes();
@@ -35,17 +36,18 @@ absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std:
     if (found != volumes.end() && found->mode() == "read-write") return *found;
     if (found != volumes.end()) {
       const bool is_opening = found->mode() == "opening";
-      return Failed(
+      return process::Failed(
           is_opening ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("the compute has volume ", volume, " ", found->mode(), " only"),
-           found->mode_reason(), Command({"status"})});
+           found->mode_reason(), process::Command({"status"})});
     }
   }
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat("no compute process has volume ", volume, " open"),
-                 compute.ok() ? "the compute opens a volume when a client connects to it"
-                              : std::string(compute.status().message()),
-                 compute.ok() ? Command({"sql", volume, "-c", "select 1"}) : Command({"up"})});
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
+                         {absl::StrCat("no compute process has volume ", volume, " open"),
+                          compute.ok() ? "the compute opens a volume when a client connects to it"
+                                       : std::string(compute.status().message()),
+                          compute.ok() ? process::Command({"sql", volume, "-c", "select 1"})
+                                       : process::Command({"up"})});
 }
 
 absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::string& volume,
@@ -88,21 +90,22 @@ absl::Status VolumeView::OpenHere(const std::string& volume, const compute::Open
   }
   auto opened = engine_->Open(volume, options);
   if (absl::IsNotFound(opened.status())) {
-    return Failed(absl::StatusCode::kNotFound,
-                  {absl::StrCat("there is no volume ", volume), "", Command({"volume", "list"})});
+    return process::Failed(
+        absl::StatusCode::kNotFound,
+        {absl::StrCat("there is no volume ", volume), "", process::Command({"volume", "list"})});
   }
   if (backtrack::IsUnconfirmed(opened.status())) {
-    std::string next = Command({"status"});
+    std::string next = process::Command({"status"});
     if (state_.vdl() != 0)
       absl::StrAppend(&next, "; to read an older state, use --at ", state_.vdl());
-    return Failed(opened.status().code(),
-                  {absl::StrCat("the last commit of volume ", volume, " is not known"),
-                   std::string(opened.status().message()), next});
+    return process::Failed(opened.status().code(),
+                           {absl::StrCat("the last commit of volume ", volume, " is not known"),
+                            std::string(opened.status().message()), next});
   }
   if (!opened.ok()) {
-    return Failed(opened.status().code(),
-                  {absl::StrCat("volume ", volume, " cannot be inspected"),
-                   std::string(opened.status().message()), Command({"status"})});
+    return process::Failed(opened.status().code(),
+                           {absl::StrCat("volume ", volume, " cannot be inspected"),
+                            std::string(opened.status().message()), process::Command({"status"})});
   }
   volume_ = *std::move(opened);
   const compute::VolumeStatus status = volume_->Status();
@@ -118,7 +121,7 @@ absl::StatusOr<v1::LocateAnswer> VolumeView::Locate(const v1::Target& target) {
     v1::LocateRequest request;
     request.set_volume(state_.name());
     *request.mutable_target() = target;
-    return cluster_.client().Locate(request, Millis(patience_.millis()));
+    return cluster_.client().Locate(request, process::Millis(patience_.millis()));
   }
   auto around = volume_->Locate(TargetOf(target));
   if (around.ok() && !around->after.has_value() && !is_confirmed_ && !target.has_lsn()) {
@@ -139,7 +142,7 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
     request.set_first_page(page);
     request.set_page_count(1);
     request.set_read_point(read_point);
-    return cluster_.client().ReadPage(request, Millis(patience_.millis()));
+    return cluster_.client().ReadPage(request, process::Millis(patience_.millis()));
   }
   ASSIGN_OR_RETURN(const Lsn at, read_point == 0 ? ConfirmNewest() : Lsn(read_point));
   const auto pinned = volume_->PinReadPointAt(at);

@@ -3,7 +3,7 @@ hexad_library(hexad_launcher
               DIRECTORIES . dynamodb machine replicas repair recovery hosts jobs runner servers servers/endpoint
                           servers/clones servers/hosts servers/options servers/pool servers/postgres servers/replicas
                           servers/shards servers/users users
-              LINK hexad_control hexad_recovery hexad_process hexad_process_tls hexad_faults hexad_endpoint hexad_files
+              LINK hexad_control hexad_recovery hexad_process hexad_program_tls hexad_faults hexad_endpoint hexad_files
                    hexad_replication_io hexad_servers hexad_dynamodb_wire)
 target_link_libraries(hexad_launcher PRIVATE PkgConfig::mariadb)
 hexad_embed(hexad_launcher machine launcher/machine/restart_loop.h hexad::launcher)

@@ -1,7 +1,6 @@
 #include "launcher/bring_up.h"
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/faults.h"
@@ -13,6 +12,7 @@
 #include "launcher/taken_ports.h"
 #include "launcher/users/allowed_users.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 
@@ -23,7 +23,7 @@ absl::StatusOr<ClusterDir> OpenOrCreate(const std::string& folder, const Cluster
                                         const LauncherOptions& options) {
   auto dir = ClusterDir::Open(folder);
   if (dir.ok() && dir->record().on_hosts()) {
-    return control::Refused(
+    return process::Refused(
         {folder + " holds a cluster on hosts", "its processes cannot be started here", ""});
   }
   if (dir.ok()) {
@@ -53,15 +53,15 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   record.faults = record.faults || request.faults;
   if (record.faults != before.faults && !(launcher.InState(ProcessState::kUp).empty() &&
                                           launcher.InState(ProcessState::kPaused).empty())) {
-    return control::Refused(
+    return process::Refused(
         {"--faults cannot be added while the cluster runs",
          "every process must reconnect through a relay",
-         absl::StrCat(control::Command({"down"}), " && ", control::Command({"up", "--faults"}))});
+         absl::StrCat(process::Command({"down"}), " && ", process::Command({"up", "--faults"}))});
   }
   if (record.repair_after_ms != before.repair_after_ms &&
       launcher.WriterState() != ProcessState::kDown) {
     launcher.options().say(absl::StrCat("--repair-after takes effect when the compute restarts: ",
-                                        control::Command({"restart", kCompute})));
+                                        process::Command({"restart", kCompute})));
   }
   if (record.fill_rate != before.fill_rate && !launcher.InState(ProcessState::kUp).empty()) {
     launcher.options().say("--fill-rate takes effect when each node restarts");
@@ -121,7 +121,7 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   if (!standbys.ok()) return standbys.status();
   for (const ComputeRecord& standby : *standbys) {
     if (!HasServer(launcher.dir(), standby.id)) continue;
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"a standby cannot be called " + standby.id, "a server of this cluster has that name", ""});
   }
   ProcessNames removed;
@@ -147,7 +147,7 @@ absl::Status CheckReplicaLevel(const Launcher& launcher) {
     return absl::OkStatus();
   }
   absl::Status level = control::RequireLevel(launcher.cluster(), kFollowerLevel, "a replica");
-  return control::ExitCodeOf(level) == control::ExitCode::kRefused ? level : absl::OkStatus();
+  return process::ExitCodeOf(level) == process::ExitCode::kRefused ? level : absl::OkStatus();
 }
 
 absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
@@ -161,7 +161,7 @@ absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
   }
   for (const std::string& mount : MountNames(launcher.dir())) {
     if (record->FindReplica(mount) == nullptr) continue;
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"a replica cannot be called " + mount, "a mounted volume has that name", ""});
   }
   ProcessNames removed;

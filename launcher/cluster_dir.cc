@@ -10,11 +10,11 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
 #include "topology/topology.h"
@@ -43,7 +43,7 @@ std::string RecordFile(const std::string& folder) { return folder + "/cluster.js
 std::string Loopback(int port) { return absl::StrCat("127.0.0.1:", port); }
 
 absl::Status CannotMake(const std::string& folder, const std::string& why) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kPermissionDenied,
       {absl::StrCat("cannot create the directory ", folder), why, "choose another one: --dir DIR"});
 }
@@ -96,11 +96,11 @@ absl::Status CheckUsable(const std::string& folder, const std::string& shown) {
   // In this order: another command may finish making the cluster while the folder is listed.
   if (fs::is_directory(folder, error) && EmptyOrHalfMade(folder)) return absl::OkStatus();
   if (fs::exists(RecordFile(folder), error)) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kAlreadyExists,
-        {absl::StrCat(shown, " already holds a cluster"), "", control::Command({"up"})});
+        {absl::StrCat(shown, " already holds a cluster"), "", process::Command({"up"})});
   }
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {absl::StrCat(shown, " is not a Hexad cluster and not empty"),
                           "it has no cluster.json, so hexad leaves it untouched",
                           "choose another directory: --dir DIR"});
@@ -120,17 +120,17 @@ void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
 }
 
 absl::Status NoClusterIn(const std::string& shown) {
-  control::Story story{"no cluster in " + shown, "", "start one: " + control::Command({"up"})};
+  process::Story story{"no cluster in " + shown, "", "start one: " + process::Command({"up"})};
   if (access("/etc/hexad/topology.toml", F_OK) == 0) {
     story.why =
         "this host has joined a cluster, which is managed with --dir on the machine where hexad "
         "init ran";
     story.next = "to check it from here, as root: " +
-                 control::Command({"status", "--wait", "--timeout", "5s", "--topology",
+                 process::Command({"status", "--wait", "--timeout", "5s", "--topology",
                                    "/etc/hexad/topology.toml"});
     if (access("/etc/hexad/node", F_OK) == 0) story.next += " --tls /etc/hexad/node";
   }
-  return control::Failed(absl::StatusCode::kNotFound, story);
+  return process::Failed(absl::StatusCode::kNotFound, story);
 }
 
 }  // namespace
@@ -155,7 +155,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
   if (!text.ok()) return text.status();
   auto record = DecodeRecord(*text);
   if (!record.ok()) {
-    return control::Failed(
+    return process::Failed(
         record.status().code(),
         {absl::StrCat("cannot use ", RecordFile(shown)), std::string(record.status().message()),
          "use the version that made it, or another directory: --dir DIR"});
@@ -198,17 +198,17 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
 absl::Status ClusterDir::CheckNotRecovering() const {
   std::error_code error;
   if (!fs::exists(recovery_file(), error)) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("the recovery of ", shown_, " is not finished"),
-       "opening a volume now could expose a partial commit", control::Command({"recover"})});
+       "opening a volume now could expose a partial commit", process::Command({"recover"})});
 }
 
 absl::Status ClusterDir::Reload() {
   auto now = Open(shown_);
   if (!now.ok()) return now.status();
   if (!IsSameCluster(now->record_, record_)) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("the cluster in ", shown_, " was replaced meanwhile"), "",
                             "run the command again"});
   }
@@ -311,9 +311,9 @@ absl::StatusOr<DirLock> ClusterDir::Lock() const {
   const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
   while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (std::chrono::steady_clock::now() > deadline) {
-      return control::WaitedInVain(std::chrono::duration<double>(kLockTimeout).count(),
+      return process::WaitedInVain(std::chrono::duration<double>(kLockTimeout).count(),
                                    absl::StrCat("another command that is running in ", shown_),
-                                   "see who holds it: fuser " + control::Quoted(folder_ + "/lock"));
+                                   "see who holds it: fuser " + process::Quoted(folder_ + "/lock"));
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
@@ -331,10 +331,10 @@ absl::Status ClusterDir::WipeData(const std::string& node) const {
     }
   }
   if (!error) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kInternal,
       {absl::StrCat("cannot delete ", data_folder(node)), error.message(),
-       absl::StrCat("delete it by hand, then: ", control::Command({"restart", node}))});
+       absl::StrCat("delete it by hand, then: ", process::Command({"restart", node}))});
 }
 
 absl::Status ClusterDir::Wipe() {
@@ -343,7 +343,7 @@ absl::Status ClusterDir::Wipe() {
   }
   if (const std::vector<FolderProcess> at_work = ProcessesIn(folder_); !at_work.empty()) {
     const pid_t pid = at_work.front().identity.pid;
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {absl::StrCat("pid ", pid, " is still running in ", shown_),
                             "nothing was deleted", absl::StrCat("kill ", pid)});
   }
@@ -363,7 +363,7 @@ absl::Status ClusterDir::Wipe() {
                            "users", "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kInternal,
           {absl::StrCat("cannot delete ", shown_, "/", part), error.message(), ""});
     }

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "process/messages/explain.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -28,8 +28,8 @@ control::ClonePolicy Deployment::Clones() const {
   return policy;
 }
 
-std::optional<control::Pod> Deployment::FirstPod() const {
-  return hosts.empty() ? std::nullopt : control::PodOf(hosts.front().name);
+std::optional<process::Pod> Deployment::FirstPod() const {
+  return hosts.empty() ? std::nullopt : process::PodOf(hosts.front().name);
 }
 
 std::string HostRecord::Address(int port) const {
@@ -158,14 +158,14 @@ absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::st
   for (const NodeRecord& node : record.nodes) {
     const topology::TopologyNode* listed = topology.Find(NodeId(node.id));
     if (listed != nullptr && listed->az.value() == node.az) continue;
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat(file, " contradicts the cluster's segments"),
          listed == nullptr
              ? absl::StrCat("it lacks ", node.id, ", a member in AZ ", node.az)
              : absl::StrCat("it has ", node.id, " in AZ ", listed->az.value(),
                             ", and the segments were placed with ", node.id, " in AZ ", node.az),
          absl::StrCat("undo the edit; to add or remove nodes, see: ",
-                      control::Command({"node", "--help"}))});
+                      process::Command({"node", "--help"}))});
   }
   return absl::OkStatus();
 }

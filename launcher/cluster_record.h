@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "control/base/host_commands.h"
-#include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "control/processes.h"
 #include "control/servers/clone_policy.h"
 #include "process/cache_settings.h"
+#include "process/messages/host_commands.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
@@ -82,7 +82,7 @@ struct Deployment {
   HostedTables dynamodb = {};
 
   control::ClonePolicy Clones() const;
-  std::optional<control::Pod> FirstPod() const;  // if the Helm chart runs it
+  std::optional<process::Pod> FirstPod() const;  // if the Helm chart runs it
 };
 
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the

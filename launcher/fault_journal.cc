@@ -11,7 +11,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
 #include "process/write_file.h"
@@ -19,7 +19,7 @@
 namespace hexad::launcher {
 namespace {
 
-void FaultEntryFields(control::JsonValue json, FaultEntry& entry) {
+void FaultEntryFields(process::JsonValue json, FaultEntry& entry) {
   json.Field("id", entry.id);
   json.Field("t", entry.begun_ms);
   json.Field("until", entry.until_ms);
@@ -39,7 +39,7 @@ void FaultEntryFields(control::JsonValue json, FaultEntry& entry) {
 }
 
 std::string LineOf(const FaultEntry& entry) {
-  return control::WriteJson(entry, FaultEntryFields, {.sorts_keys = false}) + "\n";
+  return process::WriteJson(entry, FaultEntryFields, {.sorts_keys = false}) + "\n";
 }
 
 // After lines were deleted, the first line says how many bytes they had.
@@ -48,14 +48,14 @@ struct Head {
   uint64_t bytes = 0;  // of that line
 };
 
-void JournalHeadFields(control::JsonValue json, Head& head) {
-  const control::JsonValue dropped = json.At("dropped");
+void JournalHeadFields(process::JsonValue json, Head& head) {
+  const process::JsonValue dropped = json.At("dropped");
   dropped.Require(dropped.IsUnsigned(), "not a number of bytes");
   dropped.Bind(head.dropped);
 }
 
 Head HeadOf(const std::string& first_line) {
-  return control::ReadJson(first_line, Head{.bytes = first_line.size() + 1}, JournalHeadFields)
+  return process::ReadJson(first_line, Head{.bytes = first_line.size() + 1}, JournalHeadFields)
       .value_or(Head());
 }
 
@@ -102,7 +102,7 @@ absl::Status DropOldLines(const std::string& file) {
   size_t kept = text->find('\n', half) + 1;
   if (kept == 0 || kept == text->size()) kept = text->rfind('\n', text->size() - 2) + 1;
   const std::string dropped =
-      control::WriteJson(Head{.dropped = head.dropped + kept - head.bytes}, JournalHeadFields);
+      process::WriteJson(Head{.dropped = head.dropped + kept - head.bytes}, JournalHeadFields);
   return process::WriteFileAtomically(file, absl::StrCat(dropped, "\n", text->substr(kept)));
 }
 
@@ -135,7 +135,7 @@ FaultsRead ReadFaults(const std::string& file, uint64_t position) {
   // A line without its end is being written just now.
   while (std::getline(in, line) && !in.eof()) {
     read.next += line.size() + 1;
-    auto entry = control::ReadJson(line, FaultEntry(), FaultEntryFields);
+    auto entry = process::ReadJson(line, FaultEntry(), FaultEntryFields);
     if (entry.ok()) {
       read.entries.push_back(*std::move(entry));
     } else {

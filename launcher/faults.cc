@@ -9,13 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "launcher/machine/process.h"
 #include "launcher/server_files.h"
 #include "launcher/users/allowed_users.h"
 #include "process/log_rotation.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/wait.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr control::Millis kApplyTimeout{5'000};
+constexpr process::Millis kApplyTimeout{5'000};
 
 std::string FaultsFolder(const ClusterDir& dir) { return dir.folder() + "/faults"; }
 std::string RulesFile(const ClusterDir& dir) { return FaultsFolder(dir) + "/rules"; }
@@ -101,11 +101,11 @@ std::vector<faults::Link> LinksOf(const ClusterRecord& record) {
 
 absl::Status CheckTakesFaults(const ClusterDir& dir) {
   if (dir.record().faults) return absl::OkStatus();
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("the cluster in ", dir.shown(),
                     " was created without --faults, so network and disk faults cannot be injected"),
        "fault injection needs a relay between the processes",
-       "restart the cluster with one: " + control::Command({"up", "--faults"})});
+       "restart the cluster with one: " + process::Command({"up", "--faults"})});
 }
 
 FaultsInForce FaultsOf(const ClusterDir& dir) {
@@ -148,8 +148,8 @@ absl::Status SetLinkRules(LocalCluster& launcher, faults::LinkRules rules) {
   const auto relay = launcher.dir().Remembered(kRelay);
   if (!relay || !Signal(*relay, SIGHUP).ok())
     return absl::OkStatus();  // it reads them at its start
-  return control::WaitUntil(
-      {"the relay to apply the faults", kApplyTimeout, control::Command({"logs", "relay"})},
+  return process::WaitUntil(
+      {"the relay to apply the faults", kApplyTimeout, process::Command({"logs", "relay"})},
       [&]() -> absl::StatusOr<bool> {
         const auto applied = hexad::process::ReadFile(file + ".applied");
         uint64_t version = 0;

@@ -21,7 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/injected_faults.h"
+#include "control/injected_faults.h"
 #include "launcher/faults/link_rules.h"
 #include "launcher/faults/process_faults.h"
 #include "launcher/local_cluster.h"

@@ -11,16 +11,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/upgrade.h"
 #include "launcher/launcher.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 #include "proto/node_codec.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kFormTimeout{5'000};
+constexpr process::Millis kFormTimeout{5'000};
 
 uint64_t DrawClusterId() {
   std::random_device device;
@@ -30,11 +30,11 @@ uint64_t DrawClusterId() {
 }
 
 absl::Status BelongsElsewhere(const std::string& node, const ClusterDir& dir) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat(node, "'s data directory belongs to another cluster"),
        absl::StrCat(dir.data_folder(node), " was formed elsewhere, and is left as it is"),
-       absl::StrCat("move that directory away, then: ", control::Command({"up"}))});
+       absl::StrCat("move that directory away, then: ", process::Command({"up"}))});
 }
 
 v1::FormRequest FoundersOf(const ClusterRecord& record) {
@@ -98,11 +98,11 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
       if (absl::Status stopped = Stop({node.id}); !stopped.ok()) return stopped;
     }
     if (record().forming == Forming::kForming && described[i]->incarnation() != node.incarnation) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kFailedPrecondition,
           {absl::StrCat(node.id, " lost its data while the cluster was being formed"), "",
-           absl::StrCat("start over: ", control::Command({"down", "--wipe"}), " && ",
-                        control::Command({"up"}))});
+           absl::StrCat("start over: ", process::Command({"down", "--wipe"}), " && ",
+                        process::Command({"up"}))});
     }
     if (record().forming == Forming::kFresh) node.incarnation = described[i]->incarnation();
   }
@@ -110,11 +110,11 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
 
   for (size_t i = 0; i < count; ++i) {
     if (described[i].ok()) continue;
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat(next.nodes[i].id,
                       " does not respond, and creating a cluster needs every node"),
-         std::string(described[i].status().message()), control::Command({"doctor"})});
+         std::string(described[i].status().message()), process::Command({"doctor"})});
   }
   if (record().forming == Forming::kFresh) {
     next.cluster = DrawClusterId();

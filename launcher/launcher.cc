@@ -7,8 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
@@ -18,15 +16,17 @@
 #include "launcher/server_files.h"
 #include "launcher/serving.h"
 #include "launcher/starter.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr control::Millis kServeTimeout{20'000};  // for all that are started together,
-constexpr control::Millis kAtLeast{5'000};        // and for each of them
-constexpr control::Millis kAskTimeout{200};
+constexpr process::Millis kServeTimeout{20'000};  // for all that are started together,
+constexpr process::Millis kAtLeast{5'000};        // and for each of them
+constexpr process::Millis kAskTimeout{200};
 constexpr int kStopTimeoutMs = 10'000;
 // A killed node exits once its lowest-priority thread has run, which is late on a busy machine.
 constexpr int kKillTimeoutMs = 30'000;
@@ -55,10 +55,10 @@ bool UpChoosesAnother(const Launcher& launcher, int port) {
          launcher.InState(ProcessState::kPaused).empty();
 }
 
-control::Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
+process::Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
   const std::string what =
       absl::StrCat("port ", port, " of ", name, " is in use by ", WhoListensOn(port));
-  const std::string up = control::Command({"up"});
+  const std::string up = process::Command({"up"});
   if (!IsInBlock(port, launcher.record().port_block)) {
     return {what, "that port was specified when the cluster was created",
             absl::StrCat("stop that process, then: ", up)};
@@ -66,7 +66,7 @@ control::Story TakenPortStory(const Launcher& launcher, const std::string& name,
   const std::string choose = "let the cluster choose another one: ";
   if (UpChoosesAnother(launcher, port)) return {what, "", choose + up};
   return {what, "the port cannot change while the other processes are running",
-          absl::StrCat(choose, control::Command({"down"}), " && ", up)};
+          absl::StrCat(choose, process::Command({"down"}), " && ", up)};
 }
 
 }  // namespace
@@ -82,7 +82,7 @@ ProcessNames Launcher::InState(ProcessState state) const {
   return names;
 }
 
-std::optional<control::Story> Launcher::TakenPortOf(const std::string& name) const {
+std::optional<process::Story> Launcher::TakenPortOf(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port || UpChoosesAnother(*this, *port)) return std::nullopt;
   return TakenPortStory(*this, name, *port);
@@ -91,7 +91,7 @@ std::optional<control::Story> Launcher::TakenPortOf(const std::string& name) con
 absl::Status Launcher::CheckPortFree(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
+  return process::Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
 }
 
 absl::Status Launcher::EnsureRelay() {
@@ -100,14 +100,14 @@ absl::Status Launcher::EnsureRelay() {
   std::error_code error;
   std::filesystem::remove(applied, error);
   if (absl::Status begun = Starter(*this, started_).StartOne(kRelay); !begun.ok()) return begun;
-  absl::Status serving = control::WaitUntil(
-      {"the relay to listen", kServeTimeout, control::Command({"logs", "relay"}),
+  absl::Status serving = process::WaitUntil(
+      {"the relay to listen", kServeTimeout, process::Command({"logs", "relay"}),
        options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (StateOf(kRelay) == ProcessState::kDown) {
-          return control::Failed(absl::StatusCode::kAborted,
+          return process::Failed(absl::StatusCode::kAborted,
                                  {"the relay of this test cluster exited during startup",
-                                  LastLogLines(kRelay, 3), control::Command({"logs", "relay"})});
+                                  LastLogLines(kRelay, 3), process::Command({"logs", "relay"})});
         }
         return std::filesystem::exists(applied);
       });
@@ -121,8 +121,8 @@ absl::Status Launcher::EnsureRelay() {
 absl::Status Launcher::Start(const ProcessNames& names) {
   for (const std::string& name : names) {
     if (name == kBench) {
-      return control::WrongUsage(
-          {"bench is started by its own command", "", control::Command({"bench", "write"})});
+      return process::WrongUsage(
+          {"bench is started by its own command", "", process::Command({"bench", "write"})});
     }
     if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
   }
@@ -176,10 +176,10 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
 
 absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
   if (StateOf(name) == ProcessState::kDown) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kAborted,
         {absl::StrCat(name, " exited during startup"),
-         absl::StrCat("its log says: ", LastLogLines(name, 3)), control::Command({"logs", name})});
+         absl::StrCat("its log says: ", LastLogLines(name, 3)), process::Command({"logs", name})});
   }
   if (record().FindCompute(name)) return client().RoleOf(name, kAskTimeout).ok();
   if (const ComputeRecord* replica = record().FindReplica(name)) {
@@ -191,10 +191,10 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
 
 // A node serves when it says who it is; a compute when its volumes are open.
 absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_point until) {
-  const auto left = std::chrono::duration_cast<control::Millis>(until - Clock::now());
+  const auto left = std::chrono::duration_cast<process::Millis>(until - Clock::now());
   absl::Status answers =
-      control::WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)), left,
-                          control::Command({"logs", name}), options().interrupted},
+      process::WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)), left,
+                          process::Command({"logs", name}), options().interrupted},
                          [&] { return Answers(name); });
   if (!answers.ok()) return answers;
   const auto identity = dir().Remembered(name);
@@ -206,10 +206,10 @@ absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_poi
 absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const {
   const auto identity = dir().Remembered(name);
   if (identity && launcher::StateOf(*identity) != ProcessState::kDown) return *identity;
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat(name, " is not running"), "",
-                          name == kBench ? control::Command({"bench", "write"})
-                                         : control::Command({"restart", name})});
+                          name == kBench ? process::Command({"bench", "write"})
+                                         : process::Command({"restart", name})});
 }
 
 // Signals all of them at once, then waits for each.
@@ -231,8 +231,8 @@ absl::Status Launcher::End(const std::vector<FolderProcess>& processes, int sign
   }
   for (const auto& [name, identity] : processes) {
     absl::Status ended =
-        control::WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to exit"),
-                            control::Millis(timeout_ms), control::Command({"doctor"})},
+        process::WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to exit"),
+                            process::Millis(timeout_ms), process::Command({"doctor"})},
                            [&identity = identity]() -> absl::StatusOr<bool> {
                              return launcher::StateOf(identity) == ProcessState::kDown;
                            });
@@ -290,8 +290,8 @@ absl::Status Launcher::Pause(const ProcessNames& names) {
     const auto identity = Running(name);
     if (!identity.ok()) return identity.status();
     if (absl::Status sent = Signal(*identity, SIGSTOP); !sent.ok()) return sent;
-    absl::Status stopped = control::WaitUntil(
-        {name + " to stop", control::Millis(2'000), control::Command({"doctor"})},
+    absl::Status stopped = process::WaitUntil(
+        {name + " to stop", process::Millis(2'000), process::Command({"doctor"})},
         [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
     if (!stopped.ok()) return stopped;
     options().say(absl::StrCat(name, " paused (", Pid(*identity), ")"));

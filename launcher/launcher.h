@@ -24,10 +24,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/explain.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/local_cluster.h"
 #include "launcher/machine/process.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
@@ -70,7 +70,7 @@ class Launcher : public LocalCluster {
 
   // If a process is down and somebody else listens on its port: who, and what to do about it.
   // Nothing if `up` will see to it.
-  std::optional<control::Story> TakenPortOf(const std::string& name) const;
+  std::optional<process::Story> TakenPortOf(const std::string& name) const;
   absl::Status CheckPortFree(const std::string& name) const;
 
  private:

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "launcher/look.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 #include "process/value_syntax.h"
 
 namespace hexad::launcher {
@@ -16,9 +16,9 @@ namespace {
 absl::Status CheckRelayed(const Launcher& launcher) {
   if (absl::Status takes = CheckTakesFaults(launcher.dir()); !takes.ok()) return takes;
   if (launcher.StateOf(kRelay) != ProcessState::kDown) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kNotFound,
-      {"the cluster is down: there is no link to hurt", "", control::Command({"up"})});
+      {"the cluster is down: there is no link to hurt", "", process::Command({"up"})});
 }
 
 // The computes, replicas and database servers of the zone that `target` names, if it names one.
@@ -35,8 +35,8 @@ absl::StatusOr<ProcessNames> ResolveEndpoint(const ClusterDir& dir, const std::s
   const std::string endpoint = EndpointOf(dir, target);
   if (std::ranges::count(LinkEndpoints(dir.record()), endpoint) != 0) return ProcessNames{endpoint};
   if (std::ranges::count(MountNames(dir), target) != 0) {
-    return control::WrongUsage(
-        {target + " has no links", "its mount is not running", control::Command({"status"})});
+    return process::WrongUsage(
+        {target + " has no links", "its mount is not running", process::Command({"status"})});
   }
   return ResolveTarget(dir.record(), target);
 }
@@ -71,7 +71,7 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
   return costs;
 }
 
-void AddCosts(Launcher& launcher, control::Millis catch_up, LinkPlan& plan) {
+void AddCosts(Launcher& launcher, process::Millis catch_up, LinkPlan& plan) {
   const ClusterDir& dir = launcher.dir();
   const auto is_safe = [&](const control::ClusterPicture& seen) {
     return !Costs{CostsForWriters(dir, seen, plan.rules)}.BreakAPromise();
@@ -130,7 +130,7 @@ absl::Status PlanDiskDelay(const ClusterDir& dir, uint64_t delay_us, LinkPlan& p
   for (const std::string& target : plan.fault.processes) {
     if (std::ranges::count(WritersIn(dir.record(), plan.fault.target), target) != 0) continue;
     if (dir.record().FindNode(target) == nullptr) {
-      return control::WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
+      return process::WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
     }
     plan.disks.push_back(PresentFaultOf(dir, target));
     plan.disks.back().sync_delay_us = delay_us;
@@ -207,7 +207,7 @@ Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture&
 }
 
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
-                                 control::Millis catch_up) {
+                                 process::Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const ClusterRecord& record = launcher.record();
   const auto side_a = ResolveEndpoints(launcher.dir(), request.a);
@@ -242,7 +242,7 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
       plan.steps.push_back(absl::StrCat("cut ", from, arrow, "all outside ", request.a));
   }
   if (plan.steps.empty()) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("there is no link between ", request.a, " and ", request.b),
          "links lead from every process to the nodes, and between computes", ""});
   }
@@ -253,9 +253,9 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   if (!request.disk_us && !request.net_us && !request.jitter_us && !request.bytes_per_s) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"slow what?", "",
-         absl::StrCat(control::Command({"slow", request.target, "--disk", "50ms"}),
+         absl::StrCat(process::Command({"slow", request.target, "--disk", "50ms"}),
                       ", or --net 20ms, --jitter 5ms, --bandwidth 1MB/s")});
   }
   const auto targets = ResolveEndpoints(launcher.dir(), request.target);
@@ -279,7 +279,7 @@ absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request
 }
 
 absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& what,
-                                       const std::string& target, control::Millis catch_up) {
+                                       const std::string& target, process::Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const auto nodes = ResolveNodes(launcher.dir(), target);
   if (!nodes.ok()) return nodes.status();

@@ -50,12 +50,12 @@ absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::
 
 // Wrong usage for a cluster without --faults, for unknown targets, and if no link is meant.
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
-                                 control::Millis catch_up = control::kCatchUpTimeout);
+                                 process::Millis catch_up = control::kCatchUpTimeout);
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request);
 
 // `what` is kDiskFail or kDiskFull.
 absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& what,
-                                       const std::string& target, control::Millis catch_up);
+                                       const std::string& target, process::Millis catch_up);
 
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan);
 

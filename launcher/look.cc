@@ -92,7 +92,7 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
 control::ClusterPicture LookUntil(
     const LocalCluster& local,
     const std::function<bool(const control::ClusterPicture&)>& acceptable,
-    control::Millis timeout) {
+    process::Millis timeout) {
   bool first = true;
   const auto look = [&] { return Look(local, {.search_processes = std::exchange(first, false)}); };
   return control::LookUntil(look, local.cluster().progress(), acceptable, timeout);

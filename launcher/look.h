@@ -3,15 +3,15 @@
 
 #include <functional>
 
-#include "control/base/wait.h"
 #include "control/status/look.h"
 #include "control/status/slack.h"
 #include "launcher/local_cluster.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
 struct LookOptions {
-  control::Millis patience = control::kLookTimeout;  // for each response
+  process::Millis patience = control::kLookTimeout;  // for each response
   // Also finds processes whose files in pids/ are lost. It looks at every process of the machine.
   bool search_processes = true;
   control::NodeAnswers* kept = nullptr;  // a cache, for a caller that looks often
@@ -22,6 +22,6 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
 control::ClusterPicture LookUntil(
     const LocalCluster& local,
     const std::function<bool(const control::ClusterPicture&)>& acceptable,
-    control::Millis timeout = control::kCatchUpTimeout);
+    process::Millis timeout = control::kCatchUpTimeout);
 
 }  // namespace hexad::launcher

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/failed_mounts.h"
+#include "process/messages/explain.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
 
@@ -24,10 +24,10 @@ namespace fs = std::filesystem;
 
 constexpr char kMountsFolder[] = "mounts";
 constexpr char kNoLastWords[] = "it was killed";
-constexpr control::Millis kServeTimeout{
+constexpr process::Millis kServeTimeout{
     25'000};  // an opening may wait for a writer that has just ended
-constexpr control::Millis kKillTimeout{5'000};
-constexpr control::Millis kStopTimeout{75'000};
+constexpr process::Millis kKillTimeout{5'000};
+constexpr process::Millis kStopTimeout{75'000};
 
 // In the process's own mount namespace. A failed mount looks the same in the table, and may be replaced
 // at any moment, so the table is read on both sides of the probe.
@@ -46,11 +46,11 @@ absl::Status CheckMountPointIsFree(const ClusterDir& dir, const std::string& fol
   // A paused mount would not answer the probe.
   const bool is_ours = FindMount(dir, folder).has_value();
   if (!is_ours && hexad::process::HasFailed(folder)) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("cannot mount at ", folder),
        absl::StrCat("volume ", top->source, " is mounted there"),
-       is_ours ? control::Command({"umount", folder}) : "choose another directory"});
+       is_ours ? process::Command({"umount", folder}) : "choose another directory"});
 }
 
 // Clears what a mount has left behind, if it failed or was killed while being stopped.
@@ -98,10 +98,10 @@ void Tell(const Mount& mount, int signal) {
   Signal(mount.process, SIGCONT).IgnoreError();
 }
 
-absl::Status AwaitEnd(const Mount& mount, control::Millis patience) {
-  return control::WaitUntil(
+absl::Status AwaitEnd(const Mount& mount, process::Millis patience) {
+  return process::WaitUntil(
       {absl::StrCat("the mount of ", mount.name, " to exit"), patience,
-       control::Command({"logs", mount.name})},
+       process::Command({"logs", mount.name})},
       [&]() -> absl::StatusOr<bool> { return StateOf(mount.process) == ProcessState::kDown; });
 }
 
@@ -111,7 +111,7 @@ absl::Status Kill(const Mount& mount) {
 }
 
 // What a mount that was told to end comes to.
-absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, control::Millis patience) {
+absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, process::Millis patience) {
   absl::Status ended = AwaitEnd(mount, patience);
   const bool killed = absl::IsDeadlineExceeded(ended);
   if (killed) ended = Kill(mount);
@@ -122,10 +122,10 @@ absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, control::Milli
     if (!cleared.ok()) launcher.options().say(std::string(cleared.message()));
   }
   if (killed) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kDataLoss,
         {absl::StrCat("the mount of ", mount.name, " did not exit and was killed"),
-         "only writes that were never synced may be lost", control::Command({"logs", mount.name})});
+         "only writes that were never synced may be lost", process::Command({"logs", mount.name})});
   }
   if (stored.ok()) launcher.options().say(absl::StrCat(mount.name, " unmounted"));
   return stored;
@@ -152,7 +152,7 @@ absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string
   fs::create_directories(folder, error);
   // What a killed mount leaves is there and cannot be looked at; hexad-mount clears it away.
   if (!error || error == std::errc::not_connected) return folder;
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kPermissionDenied,
       {absl::StrCat("cannot create the directory ", folder), error.message(), ""});
 }
@@ -162,21 +162,21 @@ absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) 
   const ClusterRecord& record = launcher.record();
   const ProcessNames others = AllProcesses(record);
   if (std::ranges::count(others, spec.volume) != 0 || spec.volume == kRelay) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("volume ", spec.volume, " cannot be mounted"),
          "a mount is named after its volume, and another process of this cluster has that name",
          absl::StrCat("use a volume of another name: ",
-                      control::Command({"volume", "create", "files", "--page-size", "8192"}))});
+                      process::Command({"volume", "create", "files", "--page-size", "8192"}))});
   }
   const Mount known = DescribeMount(launcher.dir(), NameOf(spec));
   // Even by force: two mounts cannot show in one folder.
   const bool is_in_the_way = !spec.hidden && known.folder == MountPointOf(spec.folder);
   if (known.state != ProcessState::kDown && (!spec.force || is_in_the_way)) {
-    return control::Refused({absl::StrCat("volume ", known.name, " is mounted already"),
+    return process::Refused({absl::StrCat("volume ", known.name, " is mounted already"),
                              absl::StrCat("at ", known.folder, ", by pid ", known.process.pid),
                              known.serves.empty()
-                                 ? control::Command({"umount", known.name})
-                                 : control::Command({known.serves, known.name, "--stop"})});
+                                 ? process::Command({"umount", known.name})
+                                 : process::Command({known.serves, known.name, "--stop"})});
   }
   if (!spec.hidden) {
     absl::Status vacant = CheckMountPointIsFree(launcher.dir(), MountPointOf(spec.folder));
@@ -187,12 +187,12 @@ absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) 
   const bool by_compute =
       std::ranges::count(opened, spec.volume) != 0 && launcher.WriterState() != ProcessState::kDown;
   if (!by_compute && launcher.BenchVolume() != spec.volume) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("volume ", spec.volume, " has a writer, the ", by_compute ? kCompute : kBench),
        by_compute ? "it is reserved for the built-in SQL database"
                   : "a second writer would fence it permanently",
        absl::StrCat("use another volume: ",
-                    control::Command({"volume", "create", "files", "--page-size", "8192"}))});
+                    process::Command({"volume", "create", "files", "--page-size", "8192"}))});
 }
 
 absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launcher,
@@ -264,15 +264,15 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
     Signal(mount.process, SIGKILL).IgnoreError();  // nobody would find it again
     return kept;
   }
-  absl::Status serving = control::WaitUntil(
+  absl::Status serving = process::WaitUntil(
       {absl::StrCat("volume ", name, " to be mounted at ", spec.folder), kServeTimeout,
-       control::Command({"logs", name}), launcher.options().interrupted},
+       process::Command({"logs", name}), launcher.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (HasMounted(mount.process.pid, mount.folder, spec.volume)) return true;
         if (StateOf(mount.process) != ProcessState::kDown) return false;
-        return control::Failed(absl::StatusCode::kAborted,
+        return process::Failed(absl::StatusCode::kAborted,
                                {absl::StrCat("volume ", name, " is not mounted"),
-                                LastWords(launcher, name), control::Command({"logs", name})});
+                                LastWords(launcher, name), process::Command({"logs", name})});
       });
   if (!serving.ok()) {
     Kill(mount).IgnoreError();
@@ -324,7 +324,7 @@ std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or
   return std::nullopt;
 }
 
-absl::Status StopMount(LocalCluster& launcher, const Mount& mount, control::Millis patience) {
+absl::Status StopMount(LocalCluster& launcher, const Mount& mount, process::Millis patience) {
   Tell(mount, SIGTERM);
   return SeeItEnd(launcher, mount, patience);
 }
@@ -335,10 +335,10 @@ absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount) {
   std::error_code absent;
   fs::remove(EndFile(dir, mount.name), absent);
   if (trouble.empty()) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat("the mount of ", mount.name, " has exited, and unsynced writes may be lost"),
-       trouble, control::Command({"logs", mount.name})});
+       trouble, process::Command({"logs", mount.name})});
 }
 
 absl::Status StopMounts(LocalCluster& launcher) {

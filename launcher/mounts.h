@@ -14,10 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/local_cluster.h"
 #include "process/cache_settings.h"
+#include "process/wait.h"
 #include "quorum/base/types.h"
 
 namespace hexad::launcher {
@@ -79,7 +79,7 @@ std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or
 // SIGTERM: its command ends first, and then all that was written becomes durable. Whatever is left
 // after `patience` is killed. DATA_LOSS: it has ended, and writes that nobody synced may be lost.
 absl::Status StopMount(LocalCluster& launcher, const Mount& mount,
-                       control::Millis patience = control::Millis(75'000));
+                       process::Millis patience = process::Millis(75'000));
 // REQUIRES: it has ended. Forgets it. DATA_LOSS as StopMount says it.
 absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount);
 absl::Status StopMounts(LocalCluster& launcher);  // all of them, side by side

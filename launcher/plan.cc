@@ -5,11 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/tolerance.h"
-#include "control/base/explain.h"
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -36,24 +36,24 @@ absl::Status NothingToDo(const Launcher& launcher, Action action, const std::str
                                         state == ProcessState::kDown     ? " is down"
                                         : state == ProcessState::kPaused ? " is paused already"
                                                                          : " is running");
-  return control::Failed(absl::StatusCode::kNotFound, {what, "", control::Command({"status"})});
+  return process::Failed(absl::StatusCode::kNotFound, {what, "", process::Command({"status"})});
 }
 
 absl::Status CheckActsOn(const Launcher& launcher, Action action, const std::string& name) {
   if (action == Action::kRestart && name == kBench) {
-    return control::WrongUsage({"bench cannot be restarted with this command", "",
-                                absl::StrCat(control::Command({"kill", "bench"}), " && ",
-                                             control::Command({"bench", "write"}))});
+    return process::WrongUsage({"bench cannot be restarted with this command", "",
+                                absl::StrCat(process::Command({"kill", "bench"}), " && ",
+                                             process::Command({"bench", "write"}))});
   }
   if (action == Action::kWipe && launcher.record().FindNode(name) == nullptr) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {name + " has no data of its own", "", "wipe a node or an AZ: n3, az:b"});
   }
   if (action == Action::kRestart && std::ranges::count(MountNames(launcher.dir()), name) != 0) {
-    return control::WrongUsage({name + " is a mount, which cannot be restarted with this command",
+    return process::WrongUsage({name + " is a mount, which cannot be restarted with this command",
                                 "",
-                                absl::StrCat(control::Command({"umount", name}), " && ",
-                                             control::Command({"mount", name, "FOLDER"}))});
+                                absl::StrCat(process::Command({"umount", name}), " && ",
+                                             process::Command({"mount", name, "FOLDER"}))});
   }
   return absl::OkStatus();
 }
@@ -160,7 +160,7 @@ bool Costs::BreakAPromise() const {
 }
 
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
-                              control::Millis catch_up) {
+                              process::Millis catch_up) {
   auto names = ResolveTarget(launcher.dir(), target);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
@@ -189,7 +189,7 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   return plan;
 }
 
-Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, control::Millis catch_up) {
+Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, process::Millis catch_up) {
   const std::set<std::string> lost(nodes.begin(), nodes.end());
   const auto is_safe = [&](const control::ClusterPicture& seen) {
     return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();
@@ -228,12 +228,12 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   }
   std::vector<std::string> insist = command;
   insist.emplace_back("--force");
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat(absl::StrJoin(command, " "), " would break a quorum"),
        absl::StrJoin(broken, "; "),
-       absl::StrCat(unhealthy ? "see which copies are unhealthy: " + control::Command({"doctor"})
-                              : "bring nodes back first: " + control::Command({"up"}),
-                    ", or override: ", control::Command(insist))});
+       absl::StrCat(unhealthy ? "see which copies are unhealthy: " + process::Command({"doctor"})
+                              : "bring nodes back first: " + process::Command({"up"}),
+                    ", or override: ", process::Command(insist))});
 }
 
 absl::Status Execute(Launcher& launcher, const Plan& plan) {

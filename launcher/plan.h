@@ -7,9 +7,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/status/slack.h"
 #include "launcher/launcher.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
@@ -46,10 +46,10 @@ struct Plan {
 // act on (kill, pause, resume). The bench is not restarted: its own command starts it.
 // It waits up to `catch_up` for copies without which the plan would be refused.
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
-                              control::Millis catch_up = control::kCatchUpTimeout);
+                              process::Millis catch_up = control::kCatchUpTimeout);
 
 // What it costs if these nodes stop serving. It waits as MakePlan does.
-Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, control::Millis catch_up);
+Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, process::Millis catch_up);
 
 // Refused if the plan breaks write or read quorum of some volume, and UNAVAILABLE if that cannot be
 // told, unless `force`.

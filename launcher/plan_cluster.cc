@@ -5,10 +5,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/replicas/sql_replicas.h"
+#include "process/messages/explain.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
@@ -20,20 +20,20 @@ constexpr int kMaxAzs = 6;
 
 absl::Status CheckCounts(int nodes, int azs) {
   if (nodes < kCopies) {
-    return control::WrongUsage({absl::StrCat("--nodes ", nodes, " is too few"),
+    return process::WrongUsage({absl::StrCat("--nodes ", nodes, " is too few"),
                                 "a write must reach 4 of 6 copies, each on a different node",
-                                control::Command({"up", "--nodes", "6"})});
+                                process::Command({"up", "--nodes", "6"})});
   }
   if (nodes > kMaxLocalNodes) {
-    return control::WrongUsage({absl::StrCat("--nodes ", nodes, " is too many for one machine"),
+    return process::WrongUsage({absl::StrCat("--nodes ", nodes, " is too many for one machine"),
                                 absl::StrCat("at most ", kMaxLocalNodes), ""});
   }
   if (azs < kMinAzs || azs > kMaxAzs) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("--azs ", azs, " is invalid"),
          absl::StrCat("a volume has six copies in three AZs, two in each, so a cluster needs ",
                       kMinAzs, " to ", kMaxAzs, " AZs"),
-         control::Command({"up", "--azs", "3"})});
+         process::Command({"up", "--azs", "3"})});
   }
   return absl::OkStatus();
 }
@@ -63,7 +63,7 @@ absl::Status CheckRelayable(const ClusterRecord& record) {
     if (address && absl::StartsWith(address->host, "127.") && ports.insert(address->port).second) {
       continue;
     }
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("node ", node.id, " at ", node.address,
                       " cannot be in a cluster with --faults"),
          "with --faults, each node needs an address 127.x.x.x:PORT with a distinct port",
@@ -74,9 +74,9 @@ absl::Status CheckRelayable(const ClusterRecord& record) {
 
 absl::StatusOr<ClusterRecord> FromFile(const std::string& file) {
   const auto wrong = [&](const std::string& why) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("cannot use the topology ", file), why,
-         absl::StrCat("for a working example, run ", control::Command({"up"}),
+         absl::StrCat("for a working example, run ", process::Command({"up"}),
                       " without --topology and see topology.toml in the cluster directory")});
   };
   const auto topology = topology::LoadTopology(file);
@@ -106,7 +106,7 @@ absl::StatusOr<ClusterRecord> FromFile(const std::string& file) {
 absl::Status CheckVolumeName(const std::string& name) {
   absl::Status named = quorum::CheckVolumeName(name);
   if (named.ok()) return named;
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("a volume cannot be called '", name, "'"), std::string(named.message()), ""});
 }
 
@@ -115,12 +115,12 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
   const int most = std::min(static_cast<int>(std::min<size_t>(azs.size(), kMaxAzs)) - 1,
                             (kMaxLocalNodes - static_cast<int>(record.nodes.size())) / 2);
   if (count < 0 || count > most) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("--standbys ", count, " is invalid"),
          absl::StrCat("each compute needs an AZ and ports of its own: this cluster "
                       "has room for 0 to ",
                       most, " standbys"),
-         control::Command({"up", "--standbys", absl::StrCat(most)})});
+         process::Command({"up", "--standbys", absl::StrCat(most)})});
   }
   std::vector<ComputeRecord> standbys = record.standbys;
   standbys.resize(std::min(standbys.size(), static_cast<size_t>(count)));
@@ -129,7 +129,7 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
   for (int i = static_cast<int>(standbys.size()); i < count; ++i) {
     const std::string id = absl::StrCat("standby-", i + 1);
     if (record.FindNode(id) != nullptr) {
-      return control::WrongUsage({absl::StrCat("a standby cannot be called ", id),
+      return process::WrongUsage({absl::StrCat("a standby cannot be called ", id),
                                   "a node of this cluster has that name", ""});
     }
     standbys.push_back({id, azs[i + 1], at(StandbyPort(block, i)), at(StandbyMetricsPort(block, i)),
@@ -144,7 +144,7 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   if (absl::Status named = CheckVolumeName(record.volume); !named.ok()) return named;
   if (request.topology_file) {
     if (request.nodes || request.azs) {
-      return control::WrongUsage(
+      return process::WrongUsage(
           {"--topology cannot be combined with --nodes or --azs", "", "omit --nodes and --azs"});
     }
     auto from_file = FromFile(*request.topology_file);
@@ -158,7 +158,7 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   }
   if (const absl::Status placed = topology::CheckPlacement(record.Topology(), kCopies);
       !placed.ok()) {
-    return control::WrongUsage({"six copies of a volume do not fit on these nodes",
+    return process::WrongUsage({"six copies of a volume do not fit on these nodes",
                                 std::string(placed.message()),
                                 "use at least two nodes in each of three AZs"});
   }
@@ -177,7 +177,7 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
 
 absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord& record) {
   const auto differs = [](const std::string& what) {
-    return control::WrongUsage({what, "this setting is fixed when the cluster is created",
+    return process::WrongUsage({what, "this setting is fixed when the cluster is created",
                                 "leave the option out, or use another directory: --dir DIR"});
   };
   const int nodes = static_cast<int>(record.nodes.size());
@@ -186,7 +186,7 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   const ClusterRecord founders = record.Founders();
   if (request.nodes && *request.nodes != nodes && *request.nodes != std::ssize(founders.nodes)) {
     const char* change = *request.nodes > nodes ? "add" : "drain";
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("this cluster has ", nodes, " nodes, not ", *request.nodes),
          "--nodes applies only to a new cluster",
          absl::StrCat("hexad node ", change, " --help, or use another directory: --dir DIR")});

@@ -4,15 +4,15 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/json/cache_fields.h"
-#include "control/json/fields.h"
+#include "process/json/cache_fields.h"
+#include "process/json/fields.h"
 #include "proto/release.h"
 
 namespace hexad::launcher {
 namespace {
 
-using control::JsonValue;
-using control::ListOf;
+using process::JsonValue;
+using process::ListOf;
 
 // Identities are hexadecimal text: 64 bits do not survive every JSON reader as a number.
 void HexIdentity(JsonValue json, uint64_t& id) {
@@ -121,7 +121,7 @@ void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
   record.direct_log = !ordinary_log;
   json.Defaulted("repair_after_ms", record.repair_after_ms);
   json.Defaulted("fill_rate", record.fill_rate);
-  control::CacheSettingsField(json, record.cache);
+  process::CacheSettingsField(json, record.cache);
   json.Defaulted("servers", record.legacy_servers, ListOf(LegacyServerFields));
   json.OmittedIfEmpty("standbys", record.standbys, ListOf(ComputeRecordFields<true>));
   json.OmittedIfEmpty("replicas", record.replicas, ListOf(ComputeRecordFields<false>));
@@ -164,13 +164,13 @@ void ProcessIdentityFields(JsonValue json, ProcessIdentity& identity) {
 std::string EncodeRecord(const ClusterRecord& record) {
   VersionedRecord file{.record = record, .written_by = proto::ThisRelease().version};
   file.record.format = FormatOf(record);
-  return control::WriteJson(file, VersionedRecordFields,
+  return process::WriteJson(file, VersionedRecordFields,
                             {.indent = 2, .throws_unless_utf8 = true}) +
          "\n";
 }
 
 absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text) {
-  const auto file = control::ReadJson(text, VersionedRecord(), VersionedRecordFields);
+  const auto file = process::ReadJson(text, VersionedRecord(), VersionedRecordFields);
   if (absl::IsInvalidArgument(file.status())) {  // worded like the other errors of this file
     return absl::DataLossError(
         absl::StrCat("[json.exception.other_error.501] ", file.status().message()));
@@ -184,11 +184,11 @@ absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text) {
 }
 
 std::string EncodeIdentity(const ProcessIdentity& identity) {
-  return control::WriteJson(identity, ProcessIdentityFields, {.throws_unless_utf8 = true}) + "\n";
+  return process::WriteJson(identity, ProcessIdentityFields, {.throws_unless_utf8 = true}) + "\n";
 }
 
 absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text) {
-  return control::ReadJson(text, ProcessIdentity(), ProcessIdentityFields);
+  return process::ReadJson(text, ProcessIdentity(), ProcessIdentityFields);
 }
 
 }  // namespace hexad::launcher

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/json/cache_fields.h"
-#include "control/json/fields.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/replicas/replica_id.h"
+#include "process/json/cache_fields.h"
+#include "process/json/fields.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
@@ -19,7 +19,7 @@ namespace {
 
 constexpr mode_t kServerFileMode = 0600;  // errors quote the server's log
 
-void EndpointSpecFields(control::JsonValue json, control::EndpointSpec& spec) {
+void EndpointSpecFields(process::JsonValue json, control::EndpointSpec& spec) {
   json.Field("replicas", spec.replicas);
   json.Field("pool", spec.pool);
   json.Field("pause_after_ms", spec.pause_after_ms);
@@ -31,23 +31,23 @@ void EndpointSpecFields(control::JsonValue json, control::EndpointSpec& spec) {
   json.OmittedIf(spec.pool_size == control::EndpointSpec().pool_size, "pool_size", spec.pool_size);
 }
 
-void UpgradeSpecFields(control::JsonValue json, control::UpgradeSpec& spec) {
+void UpgradeSpecFields(process::JsonValue json, control::UpgradeSpec& spec) {
   json.Field("version", spec.version);
   json.Field("lsn", spec.lsn);
 }
 
-void ShardSpecFields(control::JsonValue json, control::ShardSpec& spec) {
+void ShardSpecFields(process::JsonValue json, control::ShardSpec& spec) {
   json.Field("group", spec.group);
   json.Field("group_id", spec.group_id);
   json.Field("index", spec.index);
   json.Field("count", spec.count);
   json.Field("bus_port", spec.bus_port);
-  json.OmittedIfEmpty("backtrack_to", spec.backtrack_to, control::ListOf(control::Unsigned()));
-  json.OmittedIfEmpty("clone_at", spec.clone_at, control::ListOf(control::Unsigned()));
+  json.OmittedIfEmpty("backtrack_to", spec.backtrack_to, process::ListOf(process::Unsigned()));
+  json.OmittedIfEmpty("clone_at", spec.clone_at, process::ListOf(process::Unsigned()));
   json.OmittedIf(spec.restored_at.empty(), "restored_at", spec.restored_at);
 }
 
-void SavedServerFields(control::JsonValue json, SavedServer& server) {
+void SavedServerFields(process::JsonValue json, SavedServer& server) {
   json.Field("generation", server.spec.generation);
   json.Field("engine", server.spec.engine);
   json.Field("port", server.spec.port);
@@ -57,7 +57,7 @@ void SavedServerFields(control::JsonValue json, SavedServer& server) {
   json.Defaulted("endpoint", server.spec.endpoint, EndpointSpecFields);
   json.Defaulted("adjusted_in", server.spec.adjusted_in);
   json.Defaulted("adjusted_from", server.spec.adjusted_from);
-  control::CacheSettingsField(json, server.spec.cache);
+  process::CacheSettingsField(json, server.spec.cache);
   control::ServerSpec& spec = server.spec;
   json.OmittedIf(spec.program_dirs.empty(), "program_dirs", spec.program_dirs);
   json.OmittedIf(spec.upgrade.version.empty(), "upgrade", spec.upgrade, UpgradeSpecFields);
@@ -68,14 +68,14 @@ void SavedServerFields(control::JsonValue json, SavedServer& server) {
   json.Field("error", server.error, StoryFields);
 }
 
-void ServerRunFields(control::JsonValue json, ServerRun& run) {
+void ServerRunFields(process::JsonValue json, ServerRun& run) {
   json.Field("candidate", run.candidate);
   json.Field("generation", run.generation);
   json.Field("has_served", run.has_served);
   json.Field("backtracked_for", run.backtracked_for);
 }
 
-void SupervisorReportFields(control::JsonValue json, SupervisorReport& report) {
+void SupervisorReportFields(process::JsonValue json, SupervisorReport& report) {
   json.Field("pid", report.pid);
   json.Field("generation", report.generation);
   json.Field("phase", report.phase);
@@ -87,18 +87,18 @@ void SupervisorReportFields(control::JsonValue json, SupervisorReport& report) {
 
 template <class T, class Codec>
 std::string ServerFileText(const T& value, Codec codec) {
-  return control::WriteJson(value, codec, {.indent = 1}) + "\n";
+  return process::WriteJson(value, codec, {.indent = 1}) + "\n";
 }
 
 template <class T, class Codec>
 absl::StatusOr<T> ReadServerFile(const std::string& path, const T& defaults, Codec codec) {
   ASSIGN_OR_RETURN(const std::string text, process::ReadFile(path));
-  return control::ReadJson(text, defaults, codec);
+  return process::ReadJson(text, defaults, codec);
 }
 
 }  // namespace
 
-void StoryFields(control::JsonValue json, control::Story& story) {
+void StoryFields(process::JsonValue json, process::Story& story) {
   json.Field("what", story.what);
   json.Field("why", story.why);
   json.Field("next", story.next);
@@ -119,9 +119,9 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
   const std::string path = dir.server_folder(volume) + "/server.json";
   auto server = ReadServerFile(path, SavedServer{.volume = volume}, SavedServerFields);
   if (server.ok() ? server->spec.IsValid() : !absl::IsDataLoss(server.status())) return server;
-  return control::Failed(absl::StatusCode::kDataLoss,
+  return process::Failed(absl::StatusCode::kDataLoss,
                          {path + " is damaged", std::string(server.status().message()),
-                          "restore it from the storage nodes: " + control::Command({"up"})});
+                          "restore it from the storage nodes: " + process::Command({"up"})});
 }
 
 absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
@@ -131,11 +131,11 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
   if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + folder);
   const std::string text = ServerFileText(server, SavedServerFields);
-  ASSIGN_OR_RETURN(const SavedServer stored, control::ReadJson(text, server, SavedServerFields));
+  ASSIGN_OR_RETURN(const SavedServer stored, process::ReadJson(text, server, SavedServerFields));
   if (stored.spec.options != server.spec.options ||
       stored.spec.program_dirs != server.spec.program_dirs) {
-    return control::WrongUsage({"server options must be valid UTF-8", "",
-                                control::Command({server.spec.engine, "--help"})});
+    return process::WrongUsage({"server options must be valid UTF-8", "",
+                                process::Command({server.spec.engine, "--help"})});
   }
   return process::WriteFileAtomically(folder + "/server.json", text, kServerFileMode);
 }

@@ -8,25 +8,25 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/explain.h"
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
+#include "process/messages/explain.h"
 #include "servers/supervisor_core.h"
 
-namespace hexad::control {
+namespace hexad::process {
 class JsonValue;
-}  // namespace hexad::control
+}  // namespace hexad::process
 
 namespace hexad::launcher {
 
-// The field list (control/json/fields.h) of a story in these files, and in a replica's report.
-void StoryFields(control::JsonValue json, control::Story& story);
+// The field list (process/json/fields.h) of a story in these files, and in a replica's report.
+void StoryFields(process::JsonValue json, process::Story& story);
 
 // The local copy of the register. Of the two, the higher generation applies.
 struct SavedServer {
   std::string volume;
   control::ServerSpec spec = {};
-  control::Story error = {};  // of the last command, if its start failed and it restored this spec
+  process::Story error = {};  // of the last command, if its start failed and it restored this spec
 
   std::string address() const;
 };
@@ -61,8 +61,8 @@ struct SupervisorReport {
   servers::ServerPhase phase = servers::ServerPhase::kIdle;
   bool has_storage = true;
   pid_t mount = 0;               // that it supervises
-  control::Story failure = {};   // of the last start, until one succeeds
-  control::Story incident = {};  // a recent crash or hang
+  process::Story failure = {};   // of the last start, until one succeeds
+  process::Story incident = {};  // a recent crash or hang
 };
 
 std::string EncodeReport(const SupervisorReport& report);

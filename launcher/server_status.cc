@@ -18,7 +18,7 @@ std::string ServerTitle(const SavedServer& server) {
 
 void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase,
                            control::ServerStatus& status) {
-  const std::string logs = control::Command({"logs", server.volume});
+  const std::string logs = process::Command({"logs", server.volume});
   if (phase == servers::ServerPhase::kServing) {
     status.state = "up";
   } else if (phase == servers::ServerPhase::kUnresponsive) {
@@ -26,12 +26,12 @@ void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase
     status.problems.push_back(
         {ServerTitle(server) + " does not respond",
          "it hangs or waits for storage; its supervisor restarts it if it hangs",
-         absl::StrCat(logs, ", or ", control::Command({"kill", server.volume}))});
+         absl::StrCat(logs, ", or ", process::Command({"kill", server.volume}))});
   } else if (phase == servers::ServerPhase::kStopOverdue) {
     status.state = "stopping";
     status.problems.push_back({ServerTitle(server) + " has not exited after its stop signal",
                                "it is killed after 30 s, which loses no acknowledged write",
-                               control::Command({"kill", server.volume})});
+                               process::Command({"kill", server.volume})});
   } else {
     status.state = phase == servers::ServerPhase::kStopping ? "stopping" : "starting";
     status.problems.push_back({absl::StrCat(ServerTitle(server), " is ", status.state),
@@ -39,21 +39,21 @@ void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase
   }
 }
 
-control::Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
+process::Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
                                const std::vector<SupervisorReport>& reports) {
   const std::string what = ServerTitle(server) + " is down";
   if (!mount.folder.empty()) {
     return {what, "the volume is mounted at " + mount.folder,
-            control::Command({"umount", server.volume})};
+            process::Command({"umount", server.volume})};
   }
-  if (reports.empty()) return {what, "no supervisor is running", control::Command({"up"})};
+  if (reports.empty()) return {what, "no supervisor is running", process::Command({"up"})};
   if (std::ranges::none_of(reports, &SupervisorReport::has_storage)) {
-    return {what, "its supervisors reach no write quorum", control::Command({"up"})};
+    return {what, "its supervisors reach no write quorum", process::Command({"up"})};
   }
   const bool has_failed = std::ranges::any_of(
       reports, [](const SupervisorReport& report) { return !report.failure.what.empty(); });
   return {what, has_failed ? "its last start failed" : "its supervisor will restart it",
-          control::Command({"logs", server.volume})};
+          process::Command({"logs", server.volume})};
 }
 
 void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
@@ -66,7 +66,7 @@ void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
       status.problems.push_back(
           {absl::StrCat("the supervisor of volume ", server.volume, " for ", compute.id,
                         state == ProcessState::kPaused ? " is paused" : " is down"),
-           "it cannot check or restart the server", control::Command({"up"})});
+           "it cannot check or restart the server", process::Command({"up"})});
     }
     for (const FolderProcess& stray : strays) {
       if (stray.name != name) continue;
@@ -93,7 +93,7 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
     status.problems.push_back(
         {absl::StrCat(ServerTitle(server), " cannot be reached at ", server.address()),
          process == ProcessState::kDown ? "the endpoint is down" : "the endpoint does not respond",
-         control::Command({"restart", kEndpoint})});
+         process::Command({"restart", kEndpoint})});
     return;
   }
   status.endpoint->clients = report->clients;
@@ -115,7 +115,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   const auto server = LoadServer(dir, volume.name);
   if (!server.ok()) {
     if (!absl::IsNotFound(server.status()))
-      status.problems.push_back(control::StoryOf(server.status()));
+      status.problems.push_back(process::StoryOf(server.status()));
     return;
   }
   const bool was_paused = IsPaused(dir, volume.name);
@@ -127,7 +127,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   if (dir.record().faults && !mount.serves.empty()) status.links = EndpointOf(dir, volume.name);
   status.stopped = server->spec.stopped;
   if (!server->error.what.empty()) {
-    control::Story error = server->error;
+    process::Story error = server->error;
     if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
     (status.stopped ? status.problems : status.notes).push_back(error);
   }
@@ -140,7 +140,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     return;
   }
   servers::ServerPhase phase = servers::ServerPhase::kIdle;
-  control::Story failure;
+  process::Story failure;
   for (const SupervisorReport& report : reports) {
     const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
     status.supervisors.push_back({report.candidate, report.pid, active});
@@ -165,7 +165,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     status.notes.push_back(
         {ServerTitle(*server) + " runs without a lease",
          "it started before the standby, and fails over more slowly in a partition",
-         control::Command({"restart", volume.name})});
+         process::Command({"restart", volume.name})});
   }
   CheckSupervisors(dir, *server, status);
 }

@@ -8,22 +8,22 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr control::Millis kOpenTimeout{60'000};
-constexpr control::Millis kComputeAskTimeout{1'000};
-constexpr control::Millis kTellEvery{3'000};
-constexpr control::Millis kCountEvery{1'000};
-constexpr control::Millis kListedWithin{2'000};
+constexpr process::Millis kOpenTimeout{60'000};
+constexpr process::Millis kComputeAskTimeout{1'000};
+constexpr process::Millis kTellEvery{3'000};
+constexpr process::Millis kCountEvery{1'000};
+constexpr process::Millis kListedWithin{2'000};
 
 class Opening {
  public:
@@ -33,10 +33,10 @@ class Opening {
   // True: nothing is left that is worth waiting for.
   absl::StatusOr<bool> IsOver() {
     if (launcher_.WriterState() == ProcessState::kDown) {
-      return control::Failed(absl::StatusCode::kAborted,
+      return process::Failed(absl::StatusCode::kAborted,
                              {"compute exited while opening its volumes",
                               absl::StrCat("its log says: ", launcher_.LastLogLines(kCompute, 3)),
-                              control::Command({"logs", kCompute})});
+                              process::Command({"logs", kCompute})});
     }
     const auto compute = launcher_.client().DescribeCompute(kComputeAskTimeout);
     if (!compute.ok()) return false;
@@ -53,10 +53,10 @@ class Opening {
   absl::Status Trouble() {
     std::erase_if(why_, [this](const auto& waiting) { return only_read_.contains(waiting.first); });
     if (why_.empty()) return absl::OkStatus();
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat(Names(), why_.size() == 1 ? " is" : " are", " not open"),
-         absl::StrCat(Reasons(), "; the compute keeps trying"), control::Command({"doctor"})});
+         absl::StrCat(Reasons(), "; the compute keeps trying"), process::Command({"doctor"})});
   }
 
  private:
@@ -118,7 +118,7 @@ class Opening {
 
 absl::Status AwaitVolumes(LocalCluster& launcher, std::vector<std::string> volumes) {
   Opening opening(launcher, std::move(volumes));
-  const absl::Status waited = control::WaitUntil(
+  const absl::Status waited = process::WaitUntil(
       {"the compute to open its volumes", kOpenTimeout, "", launcher.options().interrupted},
       [&] { return opening.IsOver(); });
   return waited.ok() || absl::IsDeadlineExceeded(waited) ? opening.Trouble() : waited;

@@ -11,12 +11,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/wait.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/faults.h"
 #include "launcher/machine/restart_loop.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
+#include "process/wait.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
 
@@ -226,7 +226,7 @@ absl::Status StartRunner(const LocalCluster& local) {
   // Not as our child, which an interrupted command would kill.
   const auto spawned = SpawnTogether({shell}).front();
   if (!spawned.ok()) return spawned.status();
-  const std::string logs = control::Command({"logs", kRunner, "--dir", dir.shown()});
+  const std::string logs = process::Command({"logs", kRunner, "--dir", dir.shown()});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
     const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
     const auto runner = dir.Remembered(kRunner);
@@ -235,11 +235,11 @@ absl::Status StartRunner(const LocalCluster& local) {
       return true;
     }
     if (!gave_up) return false;
-    return control::Failed(absl::StatusCode::kAborted, {"the runner exited during startup",
+    return process::Failed(absl::StatusCode::kAborted, {"the runner exited during startup",
                                                         local.LastLogLines(kRunner, 3), logs});
   };
-  return control::WaitUntil(
-      {"the runner to start", control::Millis(20'000), logs, local.options().interrupted},
+  return process::WaitUntil(
+      {"the runner to start", process::Millis(20'000), logs, local.options().interrupted},
       has_started);
 }
 
@@ -264,16 +264,16 @@ absl::Status StartEndpoint(const LocalCluster& local, const std::string& volume)
   if (known && Signal(*known, SIGCONT).ok() && responds()) return absl::OkStatus();
   const auto spawned = SpawnEndpoint(local);
   if (!spawned.ok()) return spawned.status();
-  const std::string logs = control::Command({"logs", kEndpointAlias});
+  const std::string logs = process::Command({"logs", kEndpointAlias});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
     const bool has_exited = StateOf(*spawned) == ProcessState::kDown;
     if (responds()) return true;
     if (!has_exited) return false;
-    return control::Failed(absl::StatusCode::kAborted, {"the endpoint exited during startup",
+    return process::Failed(absl::StatusCode::kAborted, {"the endpoint exited during startup",
                                                         local.LastLogLines(kEndpoint, 3), logs});
   };
-  absl::Status started = control::WaitUntil(
-      {"the endpoint to start", control::Millis(30'000), logs, local.options().interrupted},
+  absl::Status started = process::WaitUntil(
+      {"the endpoint to start", process::Millis(30'000), logs, local.options().interrupted},
       has_started);
   if (started.ok() && volume.empty()) local.options().say(absl::StrCat(kEndpoint, " started"));
   return started;

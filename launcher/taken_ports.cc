@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
+#include "process/messages/explain.h"
 #include "process/value_syntax.h"
 
 namespace hexad::launcher {
@@ -57,7 +57,7 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& reco
     named.push_back(text);
   }
   if (!named.empty()) return named;
-  return control::WrongUsage({absl::StrCat("there is no target '", text, "' here"), "",
+  return process::WrongUsage({absl::StrCat("there is no target '", text, "' here"), "",
                               absl::StrCat("one of ", EveryTarget(record))});
 }
 
@@ -79,7 +79,7 @@ absl::StatusOr<std::vector<std::string>> ResolveNodes(const ClusterDir& dir,
   auto names = ResolveTarget(dir, text);
   for (const std::string& name : names.value_or(ProcessNames())) {
     if (dir.record().FindNode(name) != nullptr) continue;
-    return control::WrongUsage(
+    return process::WrongUsage(
         {name + " has no disk", "only storage nodes keep data", "name nodes or zones: n3, az:b"});
   }
   return names;

@@ -4,17 +4,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/servers/server_wait.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kClose{15'000};
+constexpr process::Millis kClose{15'000};
 
 bool IsServerPaused(const Launcher& launcher, const std::string& volume,
                     const control::ServerSpec& spec) {
@@ -39,17 +39,17 @@ absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists)
 absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
                                               const v1::Target& target) {
   if (const auto mount = FindMount(launcher.dir(), volume)) {
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
                             "a backtrack would change files while programs have them open",
-                            control::Command({"umount", volume})});
+                            process::Command({"umount", volume})});
   }
   auto answer = control::Backtrack(launcher.cluster(), volume, target);
   // Also after an error, which may have been a timeout.
   const absl::Status announced = hexad::process::AnnounceBacktrack(launcher.dir().backtrack_file());
   if (!answer.ok() || announced.ok()) return answer;
-  return control::Failed(announced.code(),
-                         {std::string(announced.message()), "", control::Command({"status"})});
+  return process::Failed(announced.code(),
+                         {std::string(announced.message()), "", process::Command({"status"})});
 }
 
 void PauseExpiry(Launcher& launcher, const std::string& volume) {
@@ -57,7 +57,7 @@ void PauseExpiry(Launcher& launcher, const std::string& volume) {
   if (paused.ok()) return;
   launcher.options().say(
       absl::StrCat("the history of ", volume,
-                   " continues to expire while its server stops: ", control::StoryOf(paused).what));
+                   " continues to expire while its server stops: ", process::StoryOf(paused).what));
 }
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
@@ -68,10 +68,10 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;
-  control::Story story = control::StoryOf(set);
+  process::Story story = process::StoryOf(set);
   absl::StrAppend(&story.next, "; if the server keeps restarting, stop it first: ",
-                  control::Command({server->engine, volume, "--stop"}));
-  return control::Failed(set.code(), story);
+                  process::Command({server->engine, volume, "--stop"}));
+  return process::Failed(set.code(), story);
 }
 
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
@@ -23,10 +23,10 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
   const ComputeRecord writer = control::AdminClient(ConnectionsOf(dir)).Writer();
   if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",
-       control::Command({"up"})});
+       process::Command({"up"})});
 }
 
 absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
@@ -52,7 +52,7 @@ absl::StatusOr<std::optional<control::ShardSpec>> FindGroup(const Launcher& laun
 absl::Status CheckIsNoGroup(const Launcher& launcher, const std::string& name) {
   const auto group = FindGroup(launcher, name);
   if (!group.ok() || !group->has_value()) return group.status();
-  return control::Refused({name + " is a group of Redis shards", "", "choose another name"});
+  return process::Refused({name + " is a group of Redis shards", "", "choose another name"});
 }
 
 std::string KnownWriterOf(const Launcher& launcher, const std::string& volume) {
@@ -65,14 +65,14 @@ std::string KnownWriterOf(const Launcher& launcher, const std::string& volume) {
 }
 
 absl::Status UnknownVolume(const std::string& name) {
-  return control::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", name),
-                                                       "", control::Command({"volume", "list"})});
+  return process::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", name),
+                                                       "", process::Command({"volume", "list"})});
 }
 
 absl::Status CannotFindVolume(const std::string& name, const absl::Status& cause) {
-  return control::Failed(cause.code(),
+  return process::Failed(cause.code(),
                          {absl::StrCat("cannot find out whether volume ", name, " exists"),
-                          std::string(cause.message()), control::Command({"status"})});
+                          std::string(cause.message()), process::Command({"status"})});
 }
 
 compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
@@ -92,9 +92,9 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
   const absl::Status created = cluster.Create(name, WithDefaultQuorum(launcher.record(), options));
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();
   if (!created.ok()) {
-    return control::Failed(created.code(),
+    return process::Failed(created.code(),
                            {absl::StrCat("cannot create volume ", name),
-                            std::string(created.message()), control::Command({"status"})});
+                            std::string(created.message()), process::Command({"status"})});
   }
   launcher.options().say(absl::StrCat("volume ", name, " created"));
   return absl::OkStatus();

@@ -1,7 +1,13 @@
 # How a process begins: libraries, signals, files, log; what its threads tell each other.
-hexad_library(hexad_process DIRECTORIES . users EXCEPT users/preload.cc users/storage_accept.cc
+hexad_library(hexad_process DIRECTORIES . messages users EXCEPT users/preload.cc users/storage_accept.cc
               APART users/peer_user.cc users/refusals.cc users/user_filter.cc # also in hexad_user_filter
               LINK absl::status absl::statusor absl::strings absl::synchronization spdlog::spdlog)
+if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
+  target_compile_options(hexad_process PRIVATE -fclang-abi-compat=17)
+endif()
+
+# Field lists for JSON. Its users do not compile the JSON library again.
+hexad_library(hexad_json DIRECTORIES json LINK absl::statusor nlohmann_json::nlohmann_json)
 
 # A program that links this admits only a local cluster's owner to its gRPC services.
 add_library(hexad_storage_accept OBJECT users/storage_accept.cc)
@@ -21,6 +27,3 @@ if(HEXAD_SANITIZE)
   target_compile_options(hexad_user_filter PRIVATE -fno-sanitize=all)
   target_link_options(hexad_user_filter PRIVATE -fno-sanitize=all)
 endif()
-
-# The flag --tls of the server programs.
-hexad_library(hexad_process_tls SOURCES tls/program_tls.cc LINK hexad_proto hexad_metrics spdlog::spdlog)

@@ -28,7 +28,7 @@ add_dependencies(hexad_proto_generated hexad_proto_sources)
 target_include_directories(hexad_proto_generated SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}>)
 target_link_libraries(hexad_proto_generated PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 
-hexad_library(hexad_proto DIRECTORIES . tls
+hexad_library(hexad_proto DIRECTORIES . tls EXCEPT tls/program_tls.cc
               LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup OpenSSL::SSL
               APART release.cc) # tests/release replaces it
 target_compile_definitions(hexad_proto PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
@@ -38,3 +38,7 @@ add_custom_target(hexad_commit BYPRODUCTS ${commit} VERBATIM
                   COMMAND ${CMAKE_COMMAND} -D SOURCE=${PROJECT_SOURCE_DIR} -D OUTPUT=${commit}
                           -P ${PROJECT_SOURCE_DIR}/cmake/WriteCommit.cmake)
 target_sources(hexad_proto PRIVATE ${commit})
+
+if(PROJECT_IS_TOP_LEVEL) # the flag --tls of the server programs
+  hexad_library(hexad_program_tls SOURCES tls/program_tls.cc LINK hexad_proto hexad_metrics spdlog::spdlog)
+endif()

@@ -32,7 +32,7 @@ class Supervisor {
  private:
   void HandleExit(const RunExit& exit);
   void Start();
-  void Report(control::Story story);
+  void Report(process::Story story);
 
   ServerSite& site_;
   StartCheck start_check_;

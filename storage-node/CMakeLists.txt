@@ -32,7 +32,7 @@ endif()
 
 # Ring 1: the network, threads and metrics; and the program.
 hexad_library(hexad_storage_node_host DIRECTORIES io host
-              LINK hexad_storage_node_store hexad_proto hexad_metrics hexad_process hexad_process_tls hexad_topology
+              LINK hexad_storage_node_store hexad_proto hexad_metrics hexad_process hexad_program_tls hexad_topology
               OWN_NAMES Stopping)
 
 add_executable(hexad-storage-node main.cc)

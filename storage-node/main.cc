@@ -14,9 +14,9 @@
 #include "process/freed_memory.h"
 #include "process/memory_limit.h"
 #include "process/server_process.h"
-#include "process/tls/program_tls.h"
 #include "process/users/own_filter.h"
 #include "process/value_syntax.h"
+#include "proto/tls/program_tls.h"
 #include "proto/version_text.h"
 #include "quorum/messages.h"
 #include "spdlog/spdlog.h"
@@ -126,7 +126,7 @@ void Declare(CLI::App& app, Flags& flags) {
   app.add_option("--az", flags.az, "Availability zone (default: from the cluster file)");
   app.add_option("--listen", flags.listen,
                  "HOST:PORT to listen on (default: from the cluster file)");
-  app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
+  app.add_option("--tls", flags.tls_dir, hexad::proto::tls::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--scrub-pages", flags.scrub_pages,
                  "Pages compared with peers in each scrub step; 0 disables scrubbing")
@@ -245,7 +245,7 @@ int main(int argc, char** argv) {
   if (!filters.ok()) return Fail(kExitFailed, filters);
   // Not a usage error, after which systemd gives up: a renewal or a corrected clock fixes it.
   const auto tls =
-      hexad::process::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options->listen);
+      hexad::proto::tls::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options->listen);
   if (!tls.ok()) return Fail(kExitFailed, tls.status());
   options->credentials = *tls;
   return Run(*options, signals);

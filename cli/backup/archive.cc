@@ -9,8 +9,8 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -49,8 +49,8 @@ absl::StatusOr<NamedArchive> FindArchive(const Session& session, const BackupOpt
     auto archive = FindArchiveOfVolume(session, options);
     if (archive.ok()) return archive;
     if (std::error_code error; !std::filesystem::is_directory(word, error)) {
-      const control::Story story = control::StoryOf(archive.status());
-      return control::Failed(
+      const process::Story story = process::StoryOf(archive.status());
+      return process::Failed(
           archive.status().code(),
           {absl::StrCat("cannot find the archive of ", word), story.what,
            "name the archive instead: " + SameCommandWith(session, {}, word, "URL")});
@@ -104,7 +104,7 @@ absl::Status ListSeriesOf(OpenedArchive& archive, const BackupOptions& options, 
   if (!archive.series.empty() || (options.series.empty() && options.volume.empty())) {
     return absl::OkStatus();
   }
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kNotFound,
       {absl::StrCat(url, " has no ", options.series.empty() ? "backup" : "series " + options.series,
                     volume.empty() ? "" : " of volume " + volume),
@@ -121,11 +121,11 @@ absl::StatusOr<TimelineId> TimelineOf(const OpenedArchive& archive, const Listed
 }
 
 absl::Status ArchiveError(const std::string& what, const absl::Status& cause) {
-  control::Story story{what, std::string(cause.message()), ""};
-  if (absl::IsInvalidArgument(cause)) return control::WrongUsage(story);
+  process::Story story{what, std::string(cause.message()), ""};
+  if (absl::IsInvalidArgument(cause)) return process::WrongUsage(story);
   if (absl::IsUnavailable(cause)) story.next = "check that the store is up, and repeat the command";
   if (absl::IsUnauthenticated(cause)) story.next = "pass this archive's key with --key-file";
-  return control::Failed(cause.code(), story);
+  return process::Failed(cause.code(), story);
 }
 
 std::string ArchiveCommand(std::vector<std::string> words, const BackupOptions& options) {
@@ -134,7 +134,7 @@ std::string ArchiveCommand(std::vector<std::string> words, const BackupOptions& 
   if (!typed.endpoint.empty()) words.insert(words.end(), {"--endpoint", typed.endpoint});
   if (!typed.region.empty()) words.insert(words.end(), {"--region", typed.region});
   if (typed.instance_role) words.emplace_back("--instance-role");
-  return control::Command(words);
+  return process::Command(words);
 }
 
 std::string SameCommandWith(const Session& session, const std::vector<std::string>& more,
@@ -142,7 +142,7 @@ std::string SameCommandWith(const Session& session, const std::vector<std::strin
   std::vector<std::string> words = session.argv;
   if (const auto word = std::ranges::find(words, replaced); word != words.end()) *word = by;
   words.insert(words.end(), more.begin(), more.end());
-  return control::Command(words);
+  return process::Command(words);
 }
 
 std::string SeriesText(const backup::Series& series) {

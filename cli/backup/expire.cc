@@ -10,7 +10,7 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/report.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
@@ -34,8 +34,8 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
   const auto cluster = OpenBackupCluster(session);
   if (absl::IsNotFound(cluster.status())) return absl::OkStatus();
   if (!cluster.ok()) {
-    const control::Story cause = control::StoryOf(cluster.status());
-    return control::Refused(
+    const process::Story cause = process::StoryOf(cluster.status());
+    return process::Refused(
         {"cannot check that no backup writes " + SeriesText(series), cause.what, cause.next});
   }
   const auto jobs = BackupsWritingTo(*cluster, archive.location.url);
@@ -44,8 +44,8 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
     return job.backup()->series == series.id;
   };
   if (std::ranges::none_of(*jobs, writes)) return absl::OkStatus();
-  return control::Refused({"cannot delete " + SeriesText(series), "its backup is running",
-                           control::Command({"backup", "stop", series.volume})});
+  return process::Refused({"cannot delete " + SeriesText(series), "its backup is running",
+                           process::Command({"backup", "stop", series.volume})});
 }
 
 absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
@@ -57,7 +57,7 @@ absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
   if (absl::Status idle = CheckSeriesStopped(session, *archive, doomed.series); !idle.ok())
     return idle;
   if (!options.force && !options.dry_run) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("this would delete ", SeriesText(doomed.series), " with its ",
                       Count(doomed.catalog.snapshots().size(), "snapshot"), ", for good"),
          "make sure that no other cluster still writes it", SameCommandWith(session, {"--force"})});
@@ -164,7 +164,7 @@ absl::Status RunDeleteOlder(const Session& session, const BackupOptions& options
   const auto age = ParseKeep(options.older_than, "--older-than");
   if (!age.ok()) return age.status();
   if (!options.force && !options.dry_run) {
-    return control::Refused(
+    return process::Refused(
         {"this would delete the snapshots and stopped series that are older than " +
              options.older_than + ", for good",
          "see which with --dry-run, and make sure that no other cluster still writes them",
@@ -190,12 +190,12 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
   if (!options.older_than.empty()) {
     if (options.keep.empty() && options.delete_series.empty())
       return RunDeleteOlder(session, options);
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--older-than cannot be combined with --keep or --delete-series", "", ""});
   }
   if (!options.delete_series.empty()) {
     if (options.keep.empty() && options.series.empty()) return RunDeleteSeries(session, options);
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--delete-series cannot be combined with --keep or --series", "", ""});
   }
   const auto typed_keep = options.keep.empty() ? Duration() : ParseKeep(options.keep);
@@ -206,13 +206,13 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
     std::erase_if(archive->series,
                   [&](const ListedSeries& one) { return one.series != archive->running; });
     if (archive->series.empty()) {
-      return control::WrongUsage({"--keep is required",
+      return process::WrongUsage({"--keep is required",
                                   "only a running backup has a window of its own",
                                   SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
     }
   }
   if (archive->series.size() > 1 && !options.force && !options.dry_run) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("this would trim ", archive->series.size(), " series to ", options.keep),
          "their backups may keep more",
          "choose one with --series, or trim all: " + SameCommandWith(session, {"--force"})});

@@ -29,9 +29,9 @@ bool HasShard(BackupOptions options, int index) {
 absl::Status RestoreVolume(const Session& session, const BackupOptions& options) {
   absl::Status restored = RunRestore(session, options);
   if (!absl::IsNotFound(restored) || !HasShard(options, 1)) return restored;
-  control::Story story = control::StoryOf(restored);
+  process::Story story = process::StoryOf(restored);
   story.next = absl::StrCat("it has ", options.volume, "-1; for a Redis Cluster, add --shards N");
-  return control::Failed(restored.code(), story);
+  return process::Failed(restored.code(), story);
 }
 
 BackupOptions ShardOptions(const BackupOptions& group, int index, const std::string& at) {
@@ -50,10 +50,10 @@ absl::StatusOr<std::vector<backup::Catalog>> CheckShards(const Session& session,
   for (int index = 1; index <= options.shards; ++index) {
     auto one = CheckRestore(session, ShardOptions(options, index, at));
     if (absl::IsOutOfRange(one.status())) {
-      control::Story story = control::StoryOf(one.status());
+      process::Story story = process::StoryOf(one.status());
       story.next =
           "an idle shard's backup advances once a minute: wait, or use another time or a snapshot";
-      return control::Failed(one.status().code(), story);
+      return process::Failed(one.status().code(), story);
     }
     if (!one.ok()) return one.status();
     series.push_back(*std::move(one));
@@ -66,7 +66,7 @@ absl::StatusOr<std::string> NewestTimeOfGroup(const Session& session,
   ASSIGN_OR_RETURN(const std::vector<backup::Catalog> series, CheckShards(session, options, ""));
   const std::optional<CommitTime> time = backup::NewestCommonTime(series);
   if (!time.has_value()) {
-    return control::Refused(
+    return process::Refused(
         {"the backups of the shards of " + options.volume + " have no time in common",
          "at different times, a key that moved could be on no shard",
          "give --at a snapshot, or accept that risk with --each-newest"});
@@ -89,7 +89,7 @@ absl::StatusOr<std::string> ChooseGroupTarget(const Session& session, const Back
                                               const std::optional<std::string>& interrupted) {
   if (options.each_newest) return "";
   if (interrupted == "") {
-    return control::Refused(
+    return process::Refused(
         {"an interrupted restore has taken some shards to their own newest commits",
          "all shards need the same time",
          "finish it with --each-newest, or choose another name with --as"});
@@ -97,7 +97,7 @@ absl::StatusOr<std::string> ChooseGroupTarget(const Session& session, const Back
   const std::string begun = interrupted.value_or("");
   ASSIGN_OR_RETURN(const backup::Target target, ParseRestoreTarget(options.at));
   if (std::holds_alternative<Lsn>(target)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"each shard has its own LSNs", "", "give --at a time or a snapshot"});
   }
   const bool is_newest = std::holds_alternative<backup::Newest>(target);
@@ -107,7 +107,7 @@ absl::StatusOr<std::string> ChooseGroupTarget(const Session& session, const Back
     session.Say("finishing the interrupted restore, to its own target " + begun);
     at = begun;
   } else if (!begun.empty() && at != begun) {
-    return control::Refused(
+    return process::Refused(
         {"an interrupted restore has taken some shards to " + begun,
          "all shards need the same time",
          "finish it with --at " + begun + ", or choose another name with --as"});
@@ -152,7 +152,7 @@ absl::Status SnapshotVolumeOrGroup(const Session& session, const BackupOptions& 
 
 absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& options) {
   if (options.each_newest && (options.shards == 0 || !options.at.empty()))
-    return control::WrongUsage({"--each-newest needs --shards, and excludes --at", "", ""});
+    return process::WrongUsage({"--each-newest needs --shards, and excludes --at", "", ""});
   if (options.shards == 0) return RestoreVolume(session, options);
   if (HasShard(options, options.shards + 1)) {
     std::cerr << "warning: the archive also has " << options.volume << "-" << options.shards + 1
@@ -176,7 +176,7 @@ absl::Status RestoreVolumeOrGroup(const Session& session, const BackupOptions& o
     ASSIGN_OR_RETURN(at, ChooseGroupTarget(session, options, begun));
     group.restored_at = at;
     RETURN_IF_ERROR(launcher::AssembleGroup(launcher, group, restore));
-    session.Say("Next:  " + control::Command({"redis", name}));
+    session.Say("Next:  " + process::Command({"redis", name}));
   }
   if (session.json) session.Print({{"group", name}, {"shards", shards}});
   if (session.json && !at.empty()) session.Add("at", at);

@@ -7,7 +7,7 @@
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
 #include "cli/report.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -75,13 +75,13 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   session.Say(absl::StrCat(archive->location.key_file, " no longer opens ", url));
   session.Say(absl::StrCat(
       cluster.ok() ? "Any other cluster" : "Any cluster", " that backs up to it needs: ",
-      control::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
+      process::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
   if (!cluster.ok()) return absl::OkStatus();
   const auto jobs = GiveBackupsTheKey(*cluster, *archive, key_file);
   if (jobs.ok()) return AwaitRekeyedBackups(session, *cluster, *jobs);
-  return control::Failed(jobs.status().code(),
+  return process::Failed(jobs.status().code(),
                          {"the key was replaced, but a running backup still has the old one",
-                          control::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
+                          process::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
 }
 
 }  // namespace hexad::cli

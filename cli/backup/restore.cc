@@ -13,7 +13,6 @@
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
 #include "control/jobs/job_codec.h"
 #include "control/time_travel.h"
 #include "launcher/dynamodb/serve_tables.h"
@@ -21,6 +20,7 @@
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -169,7 +169,7 @@ class RestoreCommandRun {
     return absl::StrCat("Volume ", name_,
                         " cannot be opened until its restore is complete. The same command resumes "
                         "it; to give up: ",
-                        control::Command({"volume", "drop", name_}));
+                        process::Command({"volume", "drop", name_}));
   }
 
   absl::Status Explain(const ListedSeries& series, const absl::Status& cause) const {
@@ -177,21 +177,21 @@ class RestoreCommandRun {
     if (absl::IsAlreadyExists(cause)) {
       BackupOptions renamed = options_;
       renamed.restore_as = "NAME";
-      return control::Refused({std::string(cause.message()), "a restore never overwrites a volume",
+      return process::Refused({std::string(cause.message()), "a restore never overwrites a volume",
                                "drop it, or choose another name: " +
                                    RestoreCommand(renamed, options_.at, options_.series)});
     }
-    return control::Failed(cause.code(), {"cannot restore " + options_.volume,
-                                          control::StoryOf(cause).what, Unfinished()});
+    return process::Failed(cause.code(), {"cannot restore " + options_.volume,
+                                          process::StoryOf(cause).what, Unfinished()});
   }
 
   std::string NextCommand() const {
-    if (!engine_.empty()) return control::Command({engine_, name_});
+    if (!engine_.empty()) return process::Command({engine_, name_});
     if (control::HoldsFiles(launcher_.cluster(), name_).value_or(false)) {
-      return control::Command({"mount", name_, "DIR"});
+      return process::Command({"mount", name_, "DIR"});
     }
-    if (launcher::HoldsTables(launcher_, name_)) return control::Command({"dynamodb", name_});
-    return control::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
+    if (launcher::HoldsTables(launcher_, name_)) return process::Command({"dynamodb", name_});
+    return process::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
   }
 
   void Print(const backup::Series& series, const quorum::LogPosition& at) const {
@@ -253,7 +253,7 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   if (std::ranges::count(launcher::AllProcesses(launcher->record()), name) > 0) {
     BackupOptions renamed = options;
     renamed.restore_as = "NAME";
-    return control::Refused({"a process of this cluster is called " + name,
+    return process::Refused({"a process of this cluster is called " + name,
                              "a volume of that name could not be mounted or served",
                              RestoreCommand(renamed, options.at, options.series)});
   }

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/past.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "quorum/sets/membership.h"
 
 namespace hexad::cli {
@@ -57,7 +57,7 @@ absl::Status ExplainMissedTarget(const OpenedArchive& archive, const backup::Tar
                                                        : compute::TimeText(offer.time.value());
   // The time as it was read, so that a forgotten zone shows.
   const std::string target_text = is_lsn ? options.at : compute::TimeText(wanted.time.value());
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kOutOfRange,
       {absl::StrCat("cannot restore ", options.volume, " at ", target_text),
        where + absl::StrJoin(nearest, " and "), RestoreCommand(options, at, options.series)});
@@ -69,7 +69,7 @@ absl::Status ExplainNoState(const OpenedArchive& archive, const backup::Target& 
       archive.series, [](const ListedSeries& one) { return !one.catalog.Ranges().empty(); });
   const bool is_snapshot = std::holds_alternative<std::string>(target);
   if (has_range && !is_snapshot) return ExplainMissedTarget(archive, target, options);
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat("cannot restore ", options.volume),
                           is_snapshot ? "it has no restorable snapshot " + options.at
                                       : "its backup has no complete image",
@@ -129,7 +129,7 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
                     compute::TimeText(ranges.back().to.value()),
                     point.series->info.has_value() ? ", " : "", OriginText(*point.series), ")");
   };
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("several series of ", options.volume,
                     options.at.empty() ? " may be the newest" : " may be meant at " + options.at),
        "they may be different histories: " + absl::StrJoin(points, ", ", describe),
@@ -169,7 +169,7 @@ absl::Status CheckTimeIsUnique(const OpenedArchive& archive, const RestorePoint&
                             return absl::OkStatus();
                           });
   if (!read.ok()) return ArchiveError("cannot read " + SeriesText(point.series->series), read);
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("the time ", compute::TimeText(time.value()), " is ambiguous"),
        absl::StrCat("the writer's clock went back after ", StateText(later->last, later->to),
                     ". The candidates are ", StateText(first.lsn, first.time), " before that, and ",
@@ -248,7 +248,7 @@ absl::StatusOr<backup::Target> ParseRestoreTarget(const std::string& text) {
     return std::visit([](const auto& at) { return backup::Target(at); }, *place);
   }
   if (quorum::CheckVolumeName(text).ok()) return backup::Target(text);
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("'", text, "' is not a time, an LSN or a snapshot name"),
        "a timestamp is in UTC unless it has a numeric offset, and an LSN is the volume's own",
        "2026-01-31 12:00   2026-01-31 13:00+01:00   -30s   12,345   nightly"});
@@ -301,11 +301,11 @@ absl::Status ExplainDamage(const ListedSeries& damaged, const absl::Status& caus
   };
   const std::string what = absl::StrCat("cannot restore ", options.volume, ": ", cause.message());
   if (ranges.empty()) {
-    return control::Failed(
+    return process::Failed(
         cause.code(), {what, "without it, nothing of this series can be restored",
                        "copy the object back, or use another series: " + ListCommand(options)});
   }
-  return control::Failed(
+  return process::Failed(
       cause.code(),
       {what, "without it, the series covers " + absl::StrJoin(ranges, ", and ", describe),
        RestoreCommand(options, compute::TimeText(ranges.back().to.value()), damaged.series.id)});

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 
@@ -26,9 +26,9 @@ absl::StatusOr<RunningBackup> FindRunningBackup(const Session& session, const st
   const auto job = cluster->Read({control::JobKind::kBackup, volume});
   if (job.ok()) return RunningBackup{*cluster, *job};
   if (!absl::IsNotFound(job.status())) return job.status();
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat("volume ", volume, " has no running backup"), "",
-                          control::Command({"backup", "start", volume, "URL"})});
+                          process::Command({"backup", "start", volume, "URL"})});
 }
 
 absl::StatusOr<std::vector<control::JobSpec>> BackupsWritingTo(const launcher::JobCluster& cluster,
@@ -53,7 +53,7 @@ absl::Status CheckOutsideCluster(const launcher::JobCluster& cluster, const std:
     return (error ? any : resolved) + "/";
   };
   if (!real(path).starts_with(real(cluster.dir()->folder()))) return absl::OkStatus();
-  return control::WrongUsage({path + " is inside the cluster directory",
+  return process::WrongUsage({path + " is inside the cluster directory",
                               "it would be deleted with the cluster", "choose a path outside it"});
 }
 
@@ -91,7 +91,7 @@ absl::StatusOr<control::JobReport> AwaitBackup(const Session& session,
   Progress progress("storing an image", "MB", session.progress);
   auto worked_at = Clock::now();
   return cluster.Await(
-      id, {"the " + id.text(), kNoLimit, control::Command({"doctor"}), Interrupted},
+      id, {"the " + id.text(), kNoLimit, process::Command({"doctor"}), Interrupted},
       [&](const control::JobReport& report) -> absl::StatusOr<bool> {
         if (report.backup.has_base && report.position && report.position->read_to >= lsn)
           return true;
@@ -101,10 +101,10 @@ absl::StatusOr<control::JobReport> AwaitBackup(const Session& session,
         const bool is_failing = report.phase == control::JobPhase::kFailing;
         if (!is_failing && report.waiting_for.empty()) worked_at = Clock::now();
         if (Clock::now() - worked_at < kLongestFailure) return false;
-        return control::Failed(absl::StatusCode::kUnavailable,
+        return process::Failed(absl::StatusCode::kUnavailable,
                                {absl::StrCat("the ", id.text(), " is stuck, and keeps retrying"),
                                 is_failing ? report.error : "it waits for " + report.waiting_for,
-                                control::Command({"doctor"})});
+                                process::Command({"doctor"})});
       });
 }
 

@@ -8,10 +8,10 @@
 #include "cli/backup/running_backup.h"
 #include "cli/past.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
 #include "control/mount_flush.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 #include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
@@ -20,7 +20,7 @@ namespace {
 absl::Status CheckSnapshotName(const std::string& name) {
   const bool is_lsn_or_time = compute::PlaceFromText(name, 0).ok();
   if (launcher::CheckVolumeName(name).ok() && !is_lsn_or_time) return absl::OkStatus();
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("a snapshot cannot be called '", name, "'"),
        is_lsn_or_time ? "restore --at would take it for an LSN or a time"
                       : absl::StrCat("a name has 1 to ", quorum::kMaxVolumeNameBytes,
@@ -62,18 +62,18 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
   const auto snapshot =
       backup::CreateSnapshot(series, options.snapshot, *lsn, CommitTime(NowMicros()));
   if (absl::IsAlreadyExists(snapshot.status())) {
-    return control::Refused(
+    return process::Refused(
         {std::string(snapshot.status().message()), "",
          "choose another name, or remove it: " +
-             control::Command({"backup", "forget", options.volume, options.snapshot})});
+             process::Command({"backup", "forget", options.volume, options.snapshot})});
   }
   if (absl::IsFailedPrecondition(snapshot.status())) {
-    return control::Failed(
+    return process::Failed(
         snapshot.status().code(),
         {"cannot store the snapshot", std::string(snapshot.status().message()),
          "the backup stores it again within an hour; or begin a new series now: " +
-             control::Command({"backup", "stop", options.volume}) + ", then " +
-             control::Command({"backup", "start", options.volume, location.url})});
+             process::Command({"backup", "stop", options.volume}) + ", then " +
+             process::Command({"backup", "start", options.volume, location.url})});
   }
   if (!snapshot.ok()) return ArchiveError("cannot store the snapshot", snapshot.status());
   if (session.json) {
@@ -85,7 +85,7 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
   }
   session.Say(absl::StrCat("snapshot ", snapshot->name, " of ", options.volume, " is at ",
                            StateText(snapshot->lsn, snapshot->time), ". It stays until: ",
-                           control::Command({"backup", "forget", options.volume, snapshot->name})));
+                           process::Command({"backup", "forget", options.volume, snapshot->name})));
   return absl::OkStatus();
 }
 
@@ -97,7 +97,7 @@ absl::Status RunBackupForget(const Session& session, const BackupOptions& option
                               &backup::SnapshotName::name) == 0;
   });
   if (archive->series.empty()) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {"there is no snapshot " + options.snapshot, "",
                             ArchiveCommand({"backup", "list", options.location.url}, options)});
   }
@@ -106,7 +106,7 @@ absl::Status RunBackupForget(const Session& session, const BackupOptions& option
     for (const ListedSeries& one : archive->series) {
       absl::StrAppend(&owners, owners.empty() ? "" : ", ", SeriesText(one.series));
     }
-    return control::Refused({"several series have a snapshot " + options.snapshot, owners,
+    return process::Refused({"several series have a snapshot " + options.snapshot, owners,
                              "choose one: " + SameCommandWith(session, {"--series", "ID"})});
   }
   const ListedSeries& owner = archive->series.front();

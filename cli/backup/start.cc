@@ -9,11 +9,11 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "replication/follow/site.h"
 #include "replication/store/amazon_endpoints.h"
@@ -42,7 +42,7 @@ absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
     spec.verification = how;
     if (options.verify == NameOf(how)) return spec;
   }
-  return control::WrongUsage({absl::StrCat("--verify cannot be '", options.verify, "'"),
+  return process::WrongUsage({absl::StrCat("--verify cannot be '", options.verify, "'"),
                               "it must be full, sample or off", ""});
 }
 
@@ -90,21 +90,21 @@ absl::StatusOr<TimelineId> FindVolumeToBackUp(follow::Site& site, const std::str
   if (absl::IsNotFound(manifest.status())) return launcher::UnknownVolume(volume);
   const std::string what = "cannot back up volume " + volume;
   if (!manifest.ok()) {
-    return control::Failed(
+    return process::Failed(
         manifest.status().code(),
-        {what, std::string(manifest.status().message()), control::Command({"status"})});
+        {what, std::string(manifest.status().message()), process::Command({"status"})});
   }
   const quorum::ReplicationState& state = manifest->replication;
   if (state.is_primary() || (state.role == quorum::VolumeRole::kMirror && state.is_readable())) {
     return manifest->timeline;
   }
-  return control::Refused(
+  return process::Refused(
       {what,
        state.role == quorum::VolumeRole::kMirror
            ? "the mirror's first copy is unfinished"
            : absl::StrCat("only a primary or a mirror can be backed up, and its role is ",
                           quorum::NameOf(state.role)),
-       control::Command({"status"})});
+       process::Command({"status"})});
 }
 
 // A host would send its token to Amazon instead.
@@ -115,7 +115,7 @@ absl::Status CheckHostsKnowSts(const backup::ArchiveLocation& location) {
   const auto on_hosts =
       profile.ok() ? backup::StsEndpointOf(*profile, location.region) : profile.status();
   if (!on_hosts.ok() || *on_hosts == location.sts_endpoint) return on_hosts.status();
-  return control::WrongUsage(
+  return process::WrongUsage(
       {"hosts take the STS endpoint only from their copy of the profile", "",
        absl::StrCat("add endpoint_url = ", location.sts_endpoint, " to ", profile->where)});
 }
@@ -141,10 +141,10 @@ absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
   const auto archive = ResolveOver(options, spec->location);
   if (!archive.ok()) return archive.status();
   if (keeps_series && archive->location.url != spec->location.url) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("volume ", options.volume, " is already backed up to ", spec->location.url),
          "a volume has one backup at a time",
-         control::Command({"backup", "stop", options.volume})});
+         process::Command({"backup", "stop", options.volume})});
   }
   // The running backup's may be the saved copy of a pipe.
   absl::Status valid = archive->location.key_file == spec->location.key_file
@@ -175,10 +175,10 @@ absl::StatusOr<backup::CreatedArchive> OpenArchiveFor(const PlannedBackup& plann
   const bool is_gone = absl::IsNotFound(archive.status()) ||
                        (!location.is_s3() && absl::IsUnavailable(archive.status()));
   if (!planned.keeps_series || !is_gone) return ArchiveError(what, archive.status());
-  return control::Failed(archive.status().code(),
+  return process::Failed(archive.status().code(),
                          {what, std::string(archive.status().message()),
                           "mount its disk. If the archive is lost, start again after: " +
-                              control::Command({"backup", "stop", planned.job.volume})});
+                              process::Command({"backup", "stop", planned.job.volume})});
 }
 
 void SayCredentials(const Session& session, const PlannedBackup& planned) {
@@ -251,9 +251,9 @@ absl::Status ConfirmLastCommit(const launcher::JobCluster& cluster, const std::s
   ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(cluster.cluster(), volume));
   absl::Status confirmed = view.ConfirmNewest().status();
   if (confirmed.ok()) return confirmed;
-  return control::Failed(confirmed.code(),
-                         {"cannot back up volume " + volume, control::StoryOf(confirmed).why,
-                          control::Command({"status"})});
+  return process::Failed(confirmed.code(),
+                         {"cannot back up volume " + volume, process::StoryOf(confirmed).why,
+                          process::Command({"status"})});
 }
 
 }  // namespace
@@ -275,7 +275,7 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
     const absl::Status checked =
         WarnOfOtherHistories(*cluster, planned->job, std::move(archive->store));
     if (!checked.ok()) {
-      std::cerr << "warning: the older series were not checked: " << control::StoryOf(checked).what
+      std::cerr << "warning: the older series were not checked: " << process::StoryOf(checked).what
                 << "\n";
     }
   }
@@ -284,7 +284,7 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   if (!job.ok()) return job.status();
   const std::string continues =
       "interrupted; the backup continues in the background. To stop it: " +
-      control::Command({"backup", "stop", options.volume});
+      process::Command({"backup", "stop", options.volume});
   const InterruptMessage message(continues);
   if (planned->keeps_series) SayCopyToHosts(session, *cluster, {*job});
   const absl::Status runs = cluster->EnsureRunning(job->id());

@@ -7,25 +7,25 @@
 #include "cli/backup/last_commit.h"
 #include "cli/backup/running_backup.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
 
 absl::Status Incomplete(const control::JobSpec& job, const std::string& why) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat("the ", job.id().text(), " is stopped, but may lack the last commits"), why,
        "keep the volume until a new series has them: " +
-           control::Command({"backup", "start", job.volume, job.backup()->location.url})});
+           process::Command({"backup", "start", job.volume, job.backup()->location.url})});
 }
 
 absl::Status CheckEndOfSeries(const Session& session, const control::JobSpec& job,
                               const absl::StatusOr<Lsn>& last_commit) {
   const auto reach = last_commit.ok() ? ReadSeriesReach(job, *last_commit) : last_commit.status();
   if (!reach.ok()) {
-    const control::Story cause = control::StoryOf(reach.status());
+    const process::Story cause = process::StoryOf(reach.status());
     return Incomplete(job, absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why));
   }
   if (session.json) session.Add("restorable_to", compute::TimeText(reach->restorable_to.value()));
@@ -47,9 +47,9 @@ absl::Status RunBackupStop(const Session& session, const BackupOptions& options)
   const absl::StatusOr<Lsn> last_commit = job.ok() ? LastCommitOf(*cluster, *job) : Lsn();
   absl::Status stopped = cluster->Stop(id);
   if (absl::IsNotFound(stopped)) {
-    return control::Failed(stopped.code(),
+    return process::Failed(stopped.code(),
                            {absl::StrCat("volume ", options.volume, " has no running backup"), "",
-                            control::Command({"status"})});
+                            process::Command({"status"})});
   }
   if (!stopped.ok()) return stopped;
   if (session.json) session.Print({{"volume", options.volume}, {"stopped", true}});

@@ -8,7 +8,7 @@
 #include "cli/backup/archive.h"
 #include "cli/format.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "replication/backup/scratch_file.h"
 
 namespace hexad::cli {
@@ -26,7 +26,7 @@ absl::StatusOr<backup::Verified> VerifySeries(const Session& session, const Open
                                               const BackupOptions& options) {
   const auto scratch = backup::CreateScratchFile(ScratchDirectoryOf(options));
   if (!scratch.ok()) {
-    return control::Failed(
+    return process::Failed(
         scratch.status().code(),
         {"cannot create a temporary file", std::string(scratch.status().message()),
          "choose another directory with --scratch-dir"});
@@ -41,7 +41,7 @@ absl::StatusOr<backup::Verified> VerifySeries(const Session& session, const Open
                                          done.chunks + done.log_objects);
                      });
   if (absl::IsResourceExhausted(verified.status())) {
-    return control::Failed(
+    return process::Failed(
         verified.status().code(),
         {"cannot verify " + SeriesText(one.series), std::string(verified.status().message()),
          "choose another directory with --scratch-dir, or pass --quick"});
@@ -69,7 +69,7 @@ absl::Status RunBackupVerify(const Session& session, const BackupOptions& option
   if (!archive.ok()) return archive.status();
   const std::string& url = archive->location.url;
   if (archive->series.empty()) {
-    return control::Failed(absl::StatusCode::kNotFound, {url + " holds no backup", "", ""});
+    return process::Failed(absl::StatusCode::kNotFound, {url + " holds no backup", "", ""});
   }
   auto results = nlohmann::ordered_json::array();
   size_t problems = 0;
@@ -89,11 +89,11 @@ absl::Status RunBackupVerify(const Session& session, const BackupOptions& option
   }
   if (session.json) session.Print({{"url", url}, {"series", std::move(results)}});
   if (problems == 0) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat(url, " has ", Count(problems, "problem")), "some states may not restore",
        absl::StrCat("if the volume still exists, begin a new series: ",
-                    control::Command({"backup", "stop", "VOLUME"}), "; ",
+                    process::Command({"backup", "stop", "VOLUME"}), "; ",
                     ArchiveCommand({"backup", "start", "VOLUME", url}, options))});
 }
 

@@ -5,17 +5,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "control/volume_view.h"
 #include "launcher/machine/process.h"
 #include "launcher/time_travel.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
 
 constexpr std::chrono::microseconds kPollEvery{200};
 constexpr std::chrono::seconds kLongest{30};
-constexpr control::Millis kCommit{10'000};
+constexpr process::Millis kCommit{10'000};
 
 }  // namespace
 

@@ -13,9 +13,9 @@
 #include "cli/bench/bench_pages.h"
 #include "cli/guards/drop_guards.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -29,13 +29,13 @@ constexpr std::chrono::seconds kAwaitSilence{4};
 constexpr std::chrono::milliseconds kAwaitSilenceStep{200};
 
 absl::Status VolumeInUse(const std::string& name, const std::string& writer) {
-  return control::Refused({absl::StrCat("volume ", name, " has a writer, ", writer),
+  return process::Refused({absl::StrCat("volume ", name, " has a writer, ", writer),
                            "a benchmark would fence that writer and overwrite its data",
                            "use another volume or cluster; to destroy the data, add --force"});
 }
 
 absl::Status VolumeHoldsData(const std::string& name, PageNo page) {
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("volume ", name, " holds data that a benchmark would destroy"),
        absl::StrCat("page ", page.value(), " was not written by a benchmark"),
        "use another volume or cluster; to destroy the data, add --force"});
@@ -102,10 +102,10 @@ absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
     if (absl::IsNotFound(volume.status())) continue;
     absl::Status guarded =
         volume.ok() ? DropGuards::Check(launcher, *volume, {}).status() : volume.status();
-    if (control::ExitCodeOf(guarded) == control::ExitCode::kRefused) {
+    if (process::ExitCodeOf(guarded) == process::ExitCode::kRefused) {
       // A benchmark has no flags for the guards.
-      const control::Story story = control::StoryOf(guarded);
-      return control::Refused({story.what, story.why, control::Command({"volume", "drop", name})});
+      const process::Story story = process::StoryOf(guarded);
+      return process::Refused({story.what, story.why, process::Command({"volume", "drop", name})});
     }
     if (!guarded.ok()) return guarded;
     absl::Status dropped;
@@ -129,9 +129,9 @@ absl::Status CheckNoOtherBench(const launcher::Launcher& launcher) {
       launcher.StateOf(launcher::kBench) == launcher::ProcessState::kDown) {
     return absl::OkStatus();
   }
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {absl::StrCat("another bench runs here, pid ", bench->pid), "",
-                          absl::StrCat("wait for it, or: ", control::Command({"kill", "bench"}))});
+                          absl::StrCat("wait for it, or: ", process::Command({"kill", "bench"}))});
 }
 
 absl::Status CheckBenchVolume(const launcher::Launcher& launcher, compute::Cluster& cluster,

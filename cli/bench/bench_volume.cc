@@ -7,10 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/bench/bench_guard.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -25,13 +25,13 @@ absl::Status CannotWrite(const launcher::Launcher& launcher, const std::string& 
     absl::Status primary = control::CheckPrimary(launcher.cluster(), name);
     if (!primary.ok()) return primary;
   }
-  if (control::ExitCodeOf(why) == control::ExitCode::kRefused) return why;
+  if (process::ExitCodeOf(why) == process::ExitCode::kRefused) return why;
   const std::string reason(why.message());
   const bool named = compute::UserErrorOf(why) != compute::UserError::kNone;
   const bool quorum = absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why);
-  return control::Failed(why.code(), {absl::StrCat("cannot open volume ", name, " for writing",
+  return process::Failed(why.code(), {absl::StrCat("cannot open volume ", name, " for writing",
                                                    named || !quorum ? "" : ": READ_ONLY"),
-                                      reason, control::Command({"status"})});
+                                      reason, process::Command({"status"})});
 }
 
 }  // namespace
@@ -78,8 +78,8 @@ absl::Status BenchVolume::BeTheOnlyOne(const std::string& volume) {
 absl::Status BenchVolume::BindMetrics() {
   auto server = metrics::MetricsServer::Start(launcher_.record().bench_metrics);
   if (!server.ok()) {
-    return control::Failed(server.status().code(), {std::string(server.status().message()), "",
-                                                    control::Command({"doctor"})});
+    return process::Failed(server.status().code(), {std::string(server.status().message()), "",
+                                                    process::Command({"doctor"})});
   }
   metrics_server_ = *std::move(server);
   return absl::OkStatus();

@@ -10,7 +10,7 @@
 #include "compute/engine.h"
 #include "compute/host/compute_metrics.h"
 #include "launcher/launcher.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::cli {
 

@@ -13,10 +13,10 @@
 #include "cli/bench/median.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/micros_since.h"
-#include "control/base/wait.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
+#include "process/micros_since.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,8 +28,8 @@ constexpr uint32_t kPagesPerLevel = 12;  // one page in so many is changed by a 
 constexpr uint64_t kLevelBytes = uint64_t{80} << 20;
 constexpr uint32_t kRounds = 6;
 constexpr Duration kDurable = Duration::Seconds(30);
-constexpr control::Millis kCoalesced{30'000};
-constexpr control::Millis kDescribe{2'000};
+constexpr process::Millis kCoalesced{30'000};
+constexpr process::Millis kDescribe{2'000};
 
 std::string NameOf(int level) {
   return level == 0 ? "deep-root" : absl::StrCat("deep-clone-", level);
@@ -93,8 +93,8 @@ class DeepClone {
 
   // Until every node has begun to keep every level's pages in its page store.
   absl::Status AwaitCoalesced() {
-    return control::WaitUntil(
-        {"the nodes to coalesce what was written", kCoalesced, control::Command({"status"}),
+    return process::WaitUntil(
+        {"the nodes to coalesce what was written", kCoalesced, process::Command({"status"}),
          Interrupted},
         [&]() -> absl::StatusOr<bool> {
           const std::vector<bool> all(launcher_.record().nodes.size(), true);
@@ -115,7 +115,7 @@ class DeepClone {
     absl::StatusOr<uint64_t> Micros(uint32_t page) const {
       const auto begin = std::chrono::steady_clock::now();
       const auto read = volume->ReadPage(PageNo(page), view->read_point());
-      const uint64_t micros = control::MicrosSince(begin);
+      const uint64_t micros = process::MicrosSince(begin);
       if (!read.ok()) return read.status();
       return micros;
     }

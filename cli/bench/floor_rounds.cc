@@ -11,7 +11,7 @@
 #include "cli/bench/median.h"
 #include "cli/format.h"
 #include "cli/table.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -128,14 +128,14 @@ absl::Status RunWithFloor(const Session& session, const std::string& folder,
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (error) {
-    return control::Failed(absl::StatusCode::kInternal,
+    return process::Failed(absl::StatusCode::kInternal,
                            {absl::StrCat("cannot delete ", folder), error.message(), ""});
   }
   const std::string bin_dir = session.LauncherOptions().bin_dir;
   auto floor =
       floor::Floor::Start({.node_binary = bin_dir + "/hexad-bench-floor", .folder = folder});
   if (!floor.ok()) {
-    return control::Failed(floor.status().code(),
+    return process::Failed(floor.status().code(),
                            {"cannot start the floor", std::string(floor.status().message()),
                             "build Hexad (cluster-scripts/build), or install it again"});
   }

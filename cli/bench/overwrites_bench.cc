@@ -19,9 +19,9 @@
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -164,8 +164,8 @@ class OverwritesRun {
     write.interrupted = Interrupted;
     auto result = workload::RunWriteWorkload(volume_->volume(), write);
     if (absl::IsInvalidArgument(result.status())) {
-      return control::WrongUsage({std::string(result.status().message()), "",
-                                  control::Command({"bench", "overwrites", "--help"})});
+      return process::WrongUsage({std::string(result.status().message()), "",
+                                  process::Command({"bench", "overwrites", "--help"})});
     }
     if (!result.ok()) return result.status();
     if (!result->ended.ok()) return result->ended;

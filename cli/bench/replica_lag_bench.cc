@@ -20,9 +20,9 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace replica_lag {
@@ -304,8 +304,8 @@ void Report(const Session& session, uint32_t replicas, const std::vector<RateRes
 
 absl::Status Explained(const absl::Status& status) {
   if (status.ok() || absl::IsCancelled(status)) return status;
-  return control::Failed(status.code(), {"the run ended early", std::string(status.message()),
-                                         control::Command({"status"})});
+  return process::Failed(status.code(), {"the run ended early", std::string(status.message()),
+                                         process::Command({"status"})});
 }
 
 absl::Status Run(const Session& session, const ReplicaLagOptions& options) {

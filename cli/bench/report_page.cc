@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 
@@ -27,7 +27,7 @@ absl::Status WriteReportPage(const Session& session, RunPage page, const std::st
   if (file.empty()) return absl::OkStatus();
   page.command = absl::StrCat("hexad ", absl::StrJoin(session.argv, " "));
   if (absl::Status written = WritePage(page, file); !written.ok()) {
-    return control::Failed(written.code(),
+    return process::Failed(written.code(),
                            {absl::StrCat("the report could not be written to ", file),
                             std::string(written.message()), "choose another file: --html FILE"});
   }

@@ -22,10 +22,10 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/micros_since.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
+#include "process/micros_since.h"
 
 namespace hexad::cli {
 namespace {
@@ -41,7 +41,7 @@ constexpr double kStays[] = {0.99, 0.9, 0.7, 0.5, 0.3, 0.1, 0.01};
 constexpr std::chrono::seconds kAtRest{3};
 constexpr std::chrono::seconds kLongestWait{90};
 constexpr std::chrono::milliseconds kLookEvery{250};
-constexpr control::Millis kAnswer{10'000};
+constexpr process::Millis kAnswer{10'000};
 
 struct Times {
   std::vector<uint64_t> us;
@@ -186,7 +186,7 @@ class SizeRun {
     const auto lsn = volume.Commit(std::move(mtr));
     if (!lsn.ok()) return lsn.status();
     if (absl::Status durable = volume.WaitDurable(*lsn, kCommit); !durable.ok()) return durable;
-    figures_.backtrack.us.push_back(control::MicrosSince(begin));
+    figures_.backtrack.us.push_back(process::MicrosSince(begin));
     return absl::OkStatus();
   }
 
@@ -198,7 +198,7 @@ class SizeRun {
     const auto begin = std::chrono::steady_clock::now();
     const auto made = volume_->cluster().Clone(spec);
     if (!made.ok()) return made.status();
-    figures_.clone.us.push_back(control::MicrosSince(begin));
+    figures_.clone.us.push_back(process::MicrosSince(begin));
     clones_.push_back(spec.name);
     return absl::OkStatus();
   }

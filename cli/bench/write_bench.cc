@@ -17,8 +17,8 @@
 #include "cli/bench/timeline_report.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -29,8 +29,8 @@ constexpr uint32_t kWriteQuorum = 4;  // of a volume that the bench creates
 // A run that ended early says so in the user's words: READ_ONLY, COMMIT_UNKNOWN, FENCED, RETRY.
 absl::Status EndedEarly(const absl::Status& ended) {
   if (ended.ok()) return ended;
-  return control::Failed(ended.code(), {absl::StrCat("the run ended early: ", ended.message()), "",
-                                        control::Command({"status"})});
+  return process::Failed(ended.code(), {absl::StrCat("the run ended early: ", ended.message()), "",
+                                        process::Command({"status"})});
 }
 
 RunPage PageOf(const workload::WriteResult& result, const workload::Timeline& timeline) {
@@ -74,8 +74,8 @@ absl::StatusOr<workload::WriteResult> Write(compute::Volume& volume,
   auto result = keep_going ? workload::WriteThroughErrors(volume, write)
                            : workload::RunWriteWorkload(volume, write);
   if (!absl::IsInvalidArgument(result.status())) return result;
-  return control::WrongUsage(
-      {std::string(result.status().message()), "", control::Command({"bench", "write", "--help"})});
+  return process::WrongUsage(
+      {std::string(result.status().message()), "", process::Command({"bench", "write", "--help"})});
 }
 
 void PrintWriteResult(const Session& session, const workload::WriteResult& result,
@@ -128,7 +128,7 @@ absl::Status CheckAckLogIsAPromise(const workload::WriteOptions& write) {
   if (write.ack_log.empty() || write.count_at == 0 || write.count_at >= kWriteQuorum) {
     return absl::OkStatus();
   }
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("--count-at ", write.count_at, " is unsafe, and cannot go with --ack-log"),
        absl::StrCat("an ack log lists promises, and a commit is durable only at ack ",
                     kWriteQuorum),

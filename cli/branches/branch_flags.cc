@@ -20,7 +20,7 @@ absl::StatusOr<std::string> ReadInitSql(const std::string& path) {
   std::string sql(control::kMaxInitSqlBytes + 1, '\0');
   file.read(sql.data(), std::ssize(sql));
   if (!file.is_open() || file.bad())
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"cannot read " + path, std::generic_category().message(errno), "--init-sql FILE"});
   sql.resize(file.gcount());
   RETURN_IF_ERROR(control::CheckInitScripts({.own = sql}));
@@ -28,7 +28,7 @@ absl::StatusOr<std::string> ReadInitSql(const std::string& path) {
   // With only carriage returns, a client would take all after the first comment for a part of it.
   if (sql.find('\n') == std::string::npos) std::ranges::replace(sql, '\r', '\n');
   if (!absl::StripAsciiWhitespace(sql).empty()) return sql;
-  return control::WrongUsage(
+  return process::WrongUsage(
       {path + " is empty", "it would mask nothing", "check the step that writes it"});
 }
 
@@ -67,7 +67,7 @@ absl::StatusOr<launcher::BranchRequest> ParseBranchFlags(const std::string& pare
   RETURN_IF_ERROR(launcher::CheckVolumeName(parent));
   RETURN_IF_ERROR(launcher::CheckVolumeName(request.clone.name()));
   if (flags.endpoint.any() && !flags.serve)
-    return control::WrongUsage({"the server's settings need --serve", "", "add --serve"});
+    return process::WrongUsage({"the server's settings need --serve", "", "add --serve"});
   if (flags.expire == "never") {
     request.expire_ms = 0;
   } else if (!flags.expire.empty()) {
@@ -75,10 +75,10 @@ absl::StatusOr<launcher::BranchRequest> ParseBranchFlags(const std::string& pare
         const absl::Duration period,
         ParseDurationOption("--expire", flags.expire, absl::Seconds(1), absl::Hours(24 * 365)));
     if (absl::ascii_isdigit(flags.expire.back()))
-      return control::WrongUsage(
+      return process::WrongUsage(
           {"--expire needs a unit", "", absl::StrCat("--expire ", flags.expire, "d")});
     if (flags.endpoint.pause_after == "never")
-      return control::WrongUsage(
+      return process::WrongUsage(
           {"a branch expires only while it is paused", "", "omit --pause-after"});
     request.expire_ms = absl::ToInt64Milliseconds(period);
   }

@@ -16,9 +16,9 @@
 #include "cli/chaos/workload.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "control/base/wait.h"
 #include "process/status_macros.h"
 #include "process/stop_signal.h"
+#include "process/wait.h"
 #include "quorum/base/prng.h"
 
 namespace hexad::chaos {
@@ -54,7 +54,7 @@ int64_t WeightOf(const Entries& entries) {
 absl::Status Insist(const std::string& what, const std::function<absl::Status()>& request) {
   absl::Status last;
   absl::Status done =
-      control::WaitUntil({what, control::Millis(60'000), "", cli::Interrupted},
+      process::WaitUntil({what, process::Millis(60'000), "", cli::Interrupted},
                          [&]() -> absl::StatusOr<bool> { return (last = request()).ok(); });
   if (!absl::IsDeadlineExceeded(done)) return done;
   return {last.code(), absl::StrCat("cannot get ", what, ": ", last.message())};
@@ -87,7 +87,7 @@ class BankWorkload : public Workload {
     return missed_.has_value() || wrong_sum_.has_value();
   }
 
-  absl::Status AwaitReads(control::Millis timeout) override;
+  absl::Status AwaitReads(process::Millis timeout) override;
   absl::StatusOr<Check> StopAndCheck() override;
 
  private:
@@ -157,10 +157,10 @@ void BankWorkload::RunAuditor(BankClient& client) {
   }
 }
 
-absl::Status BankWorkload::AwaitReads(control::Millis timeout) {
+absl::Status BankWorkload::AwaitReads(process::Millis timeout) {
   std::optional<uint64_t> before;
   absl::Status read =
-      control::WaitUntil({"a read", timeout, "", cli::Interrupted}, [&]() -> absl::StatusOr<bool> {
+      process::WaitUntil({"a read", timeout, "", cli::Interrupted}, [&]() -> absl::StatusOr<bool> {
         const absl::MutexLock lock(&mutex_);
         if (!before) before = audits_;
         return audits_ > *before;

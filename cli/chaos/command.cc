@@ -23,7 +23,7 @@
 #include "cli/chaos/run.h"
 #include "cli/servers/programs_option.h"
 #include "cli/syntax/value_options.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "proto/version_text.h"
 
@@ -52,17 +52,17 @@ struct ChaosFlags {
 
 absl::Status CheckFlags(const ChaosFlags& flags, WorkloadKind workload) {
   const auto refuse = [&](const std::string& what, const char* needed) {
-    return control::WrongUsage({what + " does not apply to the workload " + NameOf(workload), "",
+    return process::WrongUsage({what + " does not apply to the workload " + NameOf(workload), "",
                                 absl::StrCat("add --workload ", needed)});
   };
   if (!flags.server_options.empty() && !flags.server_options[0].starts_with('-')) {
-    return control::WrongUsage({"unexpected argument " + flags.server_options[0],
+    return process::WrongUsage({"unexpected argument " + flags.server_options[0],
                                 "a workload follows --workload, and a command is one quoted word",
                                 "hexad chaos --help"});
   }
   const std::string page_dir = fs::absolute(flags.html.empty() ? "." : flags.html).parent_path();
   if (!flags.html.empty() && !fs::exists(flags.html) && access(page_dir.c_str(), W_OK) != 0) {
-    return control::WrongUsage({"cannot write " + flags.html,
+    return process::WrongUsage({"cannot write " + flags.html,
                                 std::generic_category().message(errno),
                                 "choose another file: --html FILE"});
   }
@@ -89,7 +89,7 @@ absl::StatusOr<chaos::Scenario> LoadScenario(const ChaosFlags& flags) {
   const auto file = process::ReadLineFile(flags.scenario);
   auto scenario = file.ok() ? chaos::ParseScenario(*file, workload) : file.status();
   if (scenario.ok()) return scenario;
-  return control::WrongUsage(
+  return process::WrongUsage(
       {std::string(scenario.status().message()), "", "docs/guides/chaos.md describes the format"});
 }
 
@@ -106,12 +106,12 @@ std::string UnusedName(const std::string& stem, const char* extension) {
 }
 
 std::string ReplayCommand(const ChaosFlags& flags, const std::string& file) {
-  std::string command = "hexad chaos --scenario " + control::Quoted(file);
-  if (!flags.program_dir.empty()) command += " --bin " + control::Quoted(flags.program_dir);
+  std::string command = "hexad chaos --scenario " + process::Quoted(file);
+  if (!flags.program_dir.empty()) command += " --bin " + process::Quoted(flags.program_dir);
   if (flags.read_replica) command += " --read-replica";
-  if (!flags.command.empty()) command += " --run " + control::Quoted(flags.command);
+  if (!flags.command.empty()) command += " --run " + process::Quoted(flags.command);
   if (!flags.server_options.empty()) command += " --";
-  for (const std::string& word : flags.server_options) command += " " + control::Quoted(word);
+  for (const std::string& word : flags.server_options) command += " " + process::Quoted(word);
   return absl::StrReplaceAll(command, {{"\n", " "}, {"\r", " "}});
 }
 
@@ -119,14 +119,14 @@ std::string ReplayCommand(const ChaosFlags& flags, const std::string& file) {
 absl::StatusOr<std::function<std::optional<Episode>(double)>> DrawAndSave(const ChaosFlags& flags,
                                                                           WorkloadKind workload) {
   if (fs::exists(flags.save) && !fs::is_character_file(flags.save)) {
-    return control::WrongUsage({flags.save + " exists", "", "choose another file, or delete it"});
+    return process::WrongUsage({flags.save + " exists", "", "choose another file, or delete it"});
   }
   auto file = std::make_shared<std::ofstream>(flags.save);
   *file << "# Seed " << flags.seed << ". Each line's faults last for its time. To replay them:\n# "
         << ReplayCommand(flags, flags.save) << "\nworkload " << NameOf(workload) << "\n"
         << std::flush;
   if (!*file) {
-    return control::WrongUsage({"cannot save the scenario as " + flags.save,
+    return process::WrongUsage({"cannot save the scenario as " + flags.save,
                                 std::generic_category().message(errno),
                                 "choose another place: --save FILE"});
   }
@@ -153,7 +153,7 @@ absl::StatusOr<chaos::RunOptions> PlanRun(ChaosFlags& flags) {
       .read_replica = flags.read_replica,
       .power_cuts = flags.power_cuts || std::ranges::any_of(scenario.episodes, HasPowerCut)};
   if (const char* missing = run.power_cuts ? chaos::LoopDisks::Missing() : nullptr) {
-    return control::WrongUsage({absl::StrCat("a power cut ", missing), "", "use kill instead"});
+    return process::WrongUsage({absl::StrCat("a power cut ", missing), "", "use kill instead"});
   }
   if (flags.scenario.empty()) {
     if (flags.seed == 0) flags.seed = std::random_device()() % 1'000'000 + 1;
@@ -184,7 +184,7 @@ absl::Status RunChaos(const Session& session, ChaosFlags flags, const RunVerbIn&
   ASSIGN_OR_RETURN(chaos::RunOptions run, PlanRun(flags));
   // These would lead libpq's programs to the user's own database.
   for (const char* variable : {"PGSERVICE", "PGHOSTADDR", "PGOPTIONS"}) unsetenv(variable);
-  control::SuggestCommandsFor(run.cluster_dir);
+  process::SuggestCommandsFor(run.cluster_dir);
   run.run_subcommand = [&](const std::vector<std::string>& words) {
     return run_verb(run.cluster_dir, words).status;
   };

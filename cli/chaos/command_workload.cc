@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "cli/chaos/workload.h"
 #include "cli/interrupt.h"
-#include "control/base/wait.h"
 #include "process/spawn.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 namespace {
 
-constexpr control::Millis kTimeToFinish{20'000};  // after the last fault
+constexpr process::Millis kTimeToFinish{20'000};  // after the last fault
 
 std::vector<std::string> ClientEnvironment(const Database& database) {
   const int port = database.ports.front();
@@ -52,7 +52,7 @@ class CommandWorkload : public Workload {
   }
 
   absl::StatusOr<Check> StopAndCheck() override {
-    absl::Status ended = control::WaitUntil({"the command", kTimeToFinish, "", cli::Interrupted},
+    absl::Status ended = process::WaitUntil({"the command", kTimeToFinish, "", cli::Interrupted},
                                             [this]() -> absl::StatusOr<bool> { return IsDone(); });
     if (absl::IsCancelled(ended)) return ended;
     Check check{"the command exited with 0"};

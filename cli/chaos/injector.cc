@@ -13,12 +13,12 @@
 #include "cli/chaos/database.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
 #include "process/status_macros.h"
 #include "process/value_syntax.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 namespace {
@@ -109,7 +109,7 @@ absl::Status Injector::SendSignal(const Fault& fault, const Writer& writer) {
   // --twice also kills the next mount, in its recovery. Another fault may keep that from starting.
   Writer next;
   absl::Status started =
-      control::WaitUntil({"the next mount", control::Millis(5'000), "", cli::Interrupted},
+      process::WaitUntil({"the next mount", process::Millis(5'000), "", cli::Interrupted},
                          [&]() -> absl::StatusOr<bool> {
                            next = FindWriter();
                            return next.pid != 0 && next.pid != writer.pid;

@@ -21,8 +21,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/started_processes.h"
-#include "control/base/explain.h"
 #include "launcher/machine/process.h"
+#include "process/messages/explain.h"
 #include "process/spawn.h"
 #include "process/status_macros.h"
 #include "process/unique_fd.h"
@@ -99,7 +99,7 @@ absl::Status RemoveEverything(const std::string& directory) {
   const bool are_gone = KillDescendants();
   std::filesystem::remove_all(directory, error);
   if (are_gone && !error) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kInternal,
       {"the run in " + directory + " is not removed completely",
        are_gone ? error.message() : "a process that it started cannot be killed", ""});
@@ -111,7 +111,7 @@ absl::StatusOr<std::string> MakeDirectory() {
   const std::string parent = chosen == nullptr || *chosen == '\0' ? "/tmp" : chosen;
   std::string directory = std::filesystem::absolute(parent) / "hexad-chaos-XXXXXX";
   if (mkdtemp(directory.data()) != nullptr && chmod(directory.c_str(), 0711) == 0) return directory;
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {"cannot make a directory for the cluster in " + parent,
                           std::generic_category().message(errno), "set TMPDIR to another place"});
 }

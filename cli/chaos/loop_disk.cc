@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
 #include "launcher/machine/run_program.h"
 #include "process/status_macros.h"
 #include "process/unique_fd.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 namespace {
@@ -98,8 +98,8 @@ absl::Status LoopDisks::CutPower(launcher::Launcher& launcher,
   for (const std::string& node : nodes) {
     const Disk& disk = disks_.at(node);
     launcher.Kill({node}).IgnoreError();  // it may have met the error, and exited by itself
-    RETURN_IF_ERROR(control::WaitUntil(
-        {"the disk of " + node + " to be released", control::Millis(60'000), ""},
+    RETURN_IF_ERROR(process::WaitUntil(
+        {"the disk of " + node + " to be released", process::Millis(60'000), ""},
         [&]() -> absl::StatusOr<bool> { return RunTool({"umount", disk.mount_point}).ok(); }));
     RETURN_IF_ERROR(RunTool({"mount", "-o", "loop", disk.image, disk.mount_point}));
   }

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/bench/timeline_report.h"
 #include "cli/format.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::chaos {
 
@@ -19,8 +19,8 @@ absl::Status VerdictOf(const History& history, const absl::Status& ended) {
   for (const Violation& violation : history.check.violations) {
     found.push_back(violation.what.substr(0, violation.what.find('\n')));
   }
-  if (!ended.ok()) found.push_back(control::StoryOf(ended).what);
-  return control::Failed(absl::StatusCode::kDataLoss,
+  if (!ended.ok()) found.push_back(process::StoryOf(ended).what);
+  return process::Failed(absl::StatusCode::kDataLoss,
                          {"FAILED: " + absl::StrJoin(found, "; "), "", ""});
 }
 
@@ -59,7 +59,7 @@ cli::RunPage ReportPage(const History& history, const absl::Status& verdict) {
   using cli::RunPage;
   RunPage page{
       .title = "Hexad chaos",
-      .verdict = verdict.ok() ? "Passed: " + history.check.summary : control::StoryOf(verdict).what,
+      .verdict = verdict.ok() ? "Passed: " + history.check.summary : process::StoryOf(verdict).what,
       .good = verdict.ok(),
       .seconds = history.seconds,
       .figures = {{cli::Seconds(history.seconds), "in all"},

@@ -11,21 +11,21 @@
 #include "cli/chaos/database.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/repair/repairs.h"
 #include "launcher/bring_up.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 namespace {
 
 // What was on its way when a fault began may still be acknowledged, and reported, in this time.
 constexpr double kSettleSeconds = 1.5;
-constexpr control::Millis kProgressWithin{15'000};
-constexpr control::Millis kResumeWithin{60'000};
-constexpr control::Millis kHealWithin{90'000};
+constexpr process::Millis kProgressWithin{15'000};
+constexpr process::Millis kResumeWithin{60'000};
+constexpr process::Millis kHealWithin{90'000};
 constexpr uint64_t kSomeCommits = 20;
 constexpr double kPagesCheckEverySeconds =
     60;  // later writes must not bury a loss, nor fill the disk
@@ -43,7 +43,7 @@ class ChaosRun {
   absl::Status Play(const Episode& episode);
   std::string Observe(const Episode& episode);
   absl::Status AwaitRecovery();
-  absl::Status AwaitCommits(uint64_t more, control::Millis timeout);
+  absl::Status AwaitCommits(uint64_t more, process::Millis timeout);
   absl::Status CheckWorkload();
   void Pass(double seconds);
 
@@ -110,10 +110,10 @@ void ChaosRun::Pass(double seconds) {
   while (timeline().Now() < until_s && !IsOver()) absl::SleepFor(absl::Milliseconds(10));
 }
 
-absl::Status ChaosRun::AwaitCommits(uint64_t more, control::Millis timeout) {
+absl::Status ChaosRun::AwaitCommits(uint64_t more, process::Millis timeout) {
   const uint64_t goal = timeline().commits() + more;
   absl::Status reached =
-      control::WaitUntil({"commits", timeout, "", cli::Interrupted},
+      process::WaitUntil({"commits", timeout, "", cli::Interrupted},
                          [&]() -> absl::StatusOr<bool> { return timeline().commits() >= goal; });
   if (!absl::IsDeadlineExceeded(reached)) return reached;
   const std::string error = timeline().last_error();
@@ -167,7 +167,7 @@ absl::Status ChaosRun::AwaitRecovery() {
   RETURN_IF_ERROR(workload_->AwaitReads(kResumeWithin));
   RETURN_IF_ERROR(control::RepairAll(launcher_->cluster()));
   std::string problem;
-  absl::Status healed = control::WaitUntil(
+  absl::Status healed = process::WaitUntil(
       {"recovery", kHealWithin, "", cli::Interrupted}, [&]() -> absl::StatusOr<bool> {
         problem = WhyNotHealthy(launcher::Look(*launcher_), database_);
         return problem.empty();
@@ -193,7 +193,7 @@ absl::Status ChaosRun::Play(const Episode& episode) {
   if (absl::IsCancelled(recovered)) return recovered;
   if (!recovered.ok()) {
     Violated("unavailable", absl::StrCat("no recovery from '", played.faults,
-                                         "': ", control::StoryOf(recovered).what));
+                                         "': ", process::StoryOf(recovered).what));
   }
   double outage_s = 0;
   for (const workload::Timeline::Outage& outage : timeline().outages()) {

@@ -8,8 +8,8 @@
 
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/load_trace.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 namespace {
@@ -104,8 +104,8 @@ void SteadyLoad::Signal(int signal) {
 
 bool SteadyLoad::AwaitMore(uint64_t mtrs, double seconds) const {
   const uint64_t goal = acked_ + mtrs;
-  return control::WaitUntil(
-             {"more acknowledged MTRs", control::Millis(static_cast<int64_t>(seconds * 1000)), ""},
+  return process::WaitUntil(
+             {"more acknowledged MTRs", process::Millis(static_cast<int64_t>(seconds * 1000)), ""},
              [&]() -> absl::StatusOr<bool> { return acked_ >= goal; })
       .ok();
 }

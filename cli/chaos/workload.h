@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "bench/workload/timeline.h"
 #include "cli/chaos/database.h"
-#include "control/base/wait.h"
 #include "launcher/launcher.h"
+#include "process/wait.h"
 
 namespace hexad::chaos {
 
@@ -34,7 +34,7 @@ class Workload {
   // It has seen a violation, or has nothing left to do.
   virtual bool IsDone() = 0;
   // Until one more read has succeeded, if it reads.
-  virtual absl::Status AwaitReads(control::Millis /*timeout*/) { return absl::OkStatus(); }
+  virtual absl::Status AwaitReads(process::Millis /*timeout*/) { return absl::OkStatus(); }
   // Stops it. An error only if the check could not be carried out. REQUIRES: no fault is active.
   virtual absl::StatusOr<Check> StopAndCheck() = 0;
 };

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -49,7 +49,7 @@ constexpr std::array<Rule, 17> kRules{{
 }};
 
 absl::Status Denied(const std::string& what, const std::string& next) {
-  return control::Failed(absl::StatusCode::kPermissionDenied,
+  return process::Failed(absl::StatusCode::kPermissionDenied,
                          {what, "a page may only do what can be seen on it, and undone", next});
 }
 
@@ -80,9 +80,9 @@ class Reader {
       if (absl::Status taken = Take(argv_[at_]); !taken.ok()) return taken;
     }
     if (names_ == rule_.names) return std::move(command_);
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat(rule_.verb, " takes ", rule_.names, " names, not ", names_), "",
-         control::Command({std::string(rule_.verb), "--help"})});
+         process::Command({std::string(rule_.verb), "--help"})});
   }
 
  private:
@@ -121,7 +121,7 @@ class Reader {
     }
     ++at_;
     if (at_ == argv_.size() || !IsPlain(argv_[at_])) {
-      return control::WrongUsage({absl::StrCat(option, " needs a value"), "", ""});
+      return process::WrongUsage({absl::StrCat(option, " needs a value"), "", ""});
     }
     command_.words.push_back(absl::StrCat(option, "=", argv_[at_]));
     return absl::OkStatus();
@@ -144,10 +144,10 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
     const std::string& volume = command.words[verb == "workload" ? 2 : 1];
     if (volume == ground.volume) return absl::OkStatus();
     return Denied(absl::StrCat("this console shows volume ", ground.volume, ", not ", volume),
-                  absl::StrCat("start one for it: ", control::Command({"console", volume})));
+                  absl::StrCat("start one for it: ", process::Command({"console", volume})));
   }
   if (IsEngine(verb) && command.words[1] == "--stop") {
-    return control::WrongUsage({"the volume comes before --stop", "", ""});
+    return process::WrongUsage({"the volume comes before --stop", "", ""});
   }
   if (verb != "volume") return absl::OkStatus();
   if (command.words[1] != "drop") return NoSuchVerb(absl::StrCat("volume ", command.words[1]));
@@ -155,7 +155,7 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
   return Denied(
       absl::StrCat("volume ", command.words[2], " is no clone that this console has made"),
       absl::StrCat("type it into a terminal: ",
-                   control::Command({"volume", "drop", command.words[2]})));
+                   process::Command({"volume", "drop", command.words[2]})));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ std::string TextOf(const nlohmann::ordered_json& json) {
 }
 
 int HttpStatusOf(const absl::Status& error) {
-  if (control::ExitCodeOf(error) == control::ExitCode::kUsage) return 400;
+  if (process::ExitCodeOf(error) == process::ExitCode::kUsage) return 400;
   switch (error.code()) {
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kOutOfRange:
@@ -38,14 +38,14 @@ int HttpStatusOf(const absl::Status& error) {
 
 HttpAnswer JsonAnswer(const nlohmann::ordered_json& json) { return {.body = TextOf(json)}; }
 
-HttpAnswer ErrorAnswer(int status, const control::Story& story) {
+HttpAnswer ErrorAnswer(int status, const process::Story& story) {
   return {.status = status,
           .body = TextOf(
               {{"error", {{"what", story.what}, {"why", story.why}, {"next", story.next}}}})};
 }
 
 HttpAnswer ErrorAnswer(const absl::Status& error) {
-  return ErrorAnswer(HttpStatusOf(error), control::StoryOf(error));
+  return ErrorAnswer(HttpStatusOf(error), process::StoryOf(error));
 }
 
 HttpAnswer UnreadableAnswer(int status) {
@@ -69,7 +69,7 @@ absl::StatusOr<Order> OrderOf(const std::string& body) {
       json.is_object() ? json.value("dry_run", nlohmann::json(false)) : nlohmann::json();
   const auto is_text = [](const nlohmann::json& word) { return word.is_string(); };
   if (!argv.is_array() || !std::ranges::all_of(argv, is_text) || !dry_run.is_boolean()) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"this is no command", "", R"(send {"argv": ["kill", "n3"], "dry_run": true})"});
   }
   return Order{.argv = argv, .dry_run = dry_run};

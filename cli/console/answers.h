@@ -10,13 +10,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/console/http_server.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 
 HttpAnswer JsonAnswer(const nlohmann::ordered_json& json);
 // {"error": {"what", "why", "next"}}
-HttpAnswer ErrorAnswer(int status, const control::Story& story);
+HttpAnswer ErrorAnswer(int status, const process::Story& story);
 HttpAnswer ErrorAnswer(const absl::Status& error);
 // To a request that CivetWeb or the server could not read.
 HttpAnswer UnreadableAnswer(int status);

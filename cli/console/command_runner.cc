@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/console/clock.h"
 #include "cli/console/command_words.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -27,7 +27,7 @@ absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::t
   std::erase_if(told_, [now](const auto& told) { return now - told.second > kConsent; });
   const bool needs_consent = command.force || command.words[0] == "wipe";
   if (!needs_consent || told_.contains(command.words)) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat(command.words[0], command.force ? " --force" : "", " was not run"),
        absl::StrCat("what it costs was not asked within the last ", kConsent.count(), " s"),
        absl::StrCat("ask first: ", OnThePage(With(command.words, "--dry-run")))});
@@ -40,12 +40,12 @@ absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
   if (!found.ok()) return found.status();
   const std::string what = absl::StrCat("volume ", name, " was not dropped");
   if (found->timeline != made.timeline) {
-    return control::Refused(
+    return process::Refused(
         {what, "the clone that this console made is gone, and another volume has its name",
-         absl::StrCat("type it into a terminal: ", control::Command(command.words))});
+         absl::StrCat("type it into a terminal: ", process::Command(command.words))});
   }
   if (command.force || found->vdl == made.vdl) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {what, "it has changed since it was cloned",
        absl::StrCat("to override: ", OnThePage(With(command.words, "--force")))});
 }
@@ -56,11 +56,11 @@ absl::Status CommandRunner::CheckServer(const AllowedCommand& command) const {
   const auto found = find_(name);
   if (!found.ok()) return found.status();
   if (found->clone_engine == engine) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kPermissionDenied,
       {absl::StrCat("volume ", name, " is not a local clone of a ", engine, " volume"),
        "the console starts and stops servers only on those",
-       absl::StrCat("type it into a terminal: ", control::Command(command.words))});
+       absl::StrCat("type it into a terminal: ", process::Command(command.words))});
 }
 
 void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::time_point now) {
@@ -108,7 +108,7 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& vol
     end = run_(With(command->words, "--dry-run"));
   }
   if (end.status.ok()) Note(*command, dry_run, now);
-  return nlohmann::ordered_json{{"rc", static_cast<int>(control::ExitCodeOf(end.status))},
+  return nlohmann::ordered_json{{"rc", static_cast<int>(process::ExitCodeOf(end.status))},
                                 {"argv", argv},
                                 {"dry_run", dry_run},
                                 {"says", SaysOf(command->words, end)},

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -45,7 +45,7 @@ std::string BacktrackSays(const std::vector<std::string>& words, const Json& don
 
 std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (!end.status.ok()) {
-    const control::Story story = control::StoryOf(end.status);
+    const process::Story story = process::StoryOf(end.status);
     return absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
   }
   if (words[0] == "clone") return CloneSays(words, end.printed);

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 
@@ -34,11 +34,11 @@ absl::StatusOr<EventHub::PagePtr> EventHub::Join(int64_t since, size_t pages_of_
   absl::MutexLock lock(&mutex_);
   ForgetGone();
   if (pages_.size() + pages_of_other_hubs >= kMostPages) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kResourceExhausted,
         {absl::StrCat(kMostPages, " pages of this console are open"),
          "each holds a connection, and there are no more",
-         absl::StrCat("close one, or start another console: ", control::Command({"console"}))});
+         absl::StrCat("close one, or start another console: ", process::Command({"console"}))});
   }
   auto page = std::make_shared<PageQueue>(since);
   if (closed_) page->Close();

@@ -6,13 +6,13 @@
 #include <string>
 
 #include "cli/console/http_server.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 
 struct Refusal {
   int status = 0;  // of HTTP
-  control::Story story;
+  process::Story story;
 };
 
 // 128 random bits, as text.

@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
-#include "metrics/knock.h"
+#include "process/messages/explain.h"
+#include "process/metrics/knock.h"
 
 namespace hexad::console {
 namespace {
@@ -163,10 +163,10 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(int port, Handler 
   const int listening = engine->Start(port);
   if (listening == 0) {
     const std::string taken = port == 0 ? "" : launcher::WhoListensOn(port);
-    return control::Failed(absl::StatusCode::kUnavailable,
+    return process::Failed(absl::StatusCode::kUnavailable,
                            {absl::StrCat("the console cannot be served on 127.0.0.1:", port),
                             taken.empty() ? "" : absl::StrCat("the port belongs to ", taken),
-                            control::Command({"console", "--port", "0"})});
+                            process::Command({"console", "--port", "0"})});
   }
   LimitSendBuffers(listening);
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(engine), listening));

@@ -3,9 +3,9 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "control/volume_view.h"
 #include "launcher/launcher.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kLocatePatience = Duration::Seconds(1);
 
 std::string InWords(const absl::Status& error) {
-  const control::Story story = control::StoryOf(error);
+  const process::Story story = process::StoryOf(error);
   return absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
 }
 

@@ -7,13 +7,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 struct FreeResult {
   void operator()(PGresult* result) const { PQclear(result); }
@@ -22,7 +22,7 @@ using Result = std::unique_ptr<PGresult, FreeResult>;
 
 absl::Status Silent() {
   return Failed(absl::StatusCode::kDeadlineExceeded,
-                {"the query was not answered in time", "", control::Command({"status"})});
+                {"the query was not answered in time", "", process::Command({"status"})});
 }
 
 absl::Status Refused(const PGresult* result) {
@@ -39,7 +39,7 @@ absl::Status Lost(const PGconn* connection) {
   return Failed(absl::StatusCode::kUnavailable,
                 {"there is no SQL for now",
                  std::string(absl::StripAsciiWhitespace(PQerrorMessage(connection))),
-                 control::Command({"status"})});
+                 process::Command({"status"})});
 }
 
 // False: the deadline has passed.

@@ -42,7 +42,7 @@ const char* Writer::state_name() const {
 
 absl::StatusOr<v1::RecentCommitsAnswer> Writer::RecentCommits(
     const control::Cluster& cluster, const v1::RecentCommitsRequest& request) const {
-  constexpr control::Millis kCommitsTimeout{300};
+  constexpr process::Millis kCommitsTimeout{300};
   if (mount.has_value())
     return control::RecentMountCommits(cluster, *mount, request, kCommitsTimeout);
   if (is_compute) return cluster.client().RecentCommits(request, kCommitsTimeout);

@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -17,9 +17,9 @@ constexpr char kDepth[] = "64";
 // The demo ends it long before.
 constexpr char kSeconds[] = "600";
 
-constexpr control::Millis kFirstAckTimeout{30'000};
-constexpr control::Millis kEndTimeout{5'000};
-constexpr control::Millis kSpareTime{10'000};
+constexpr process::Millis kFirstAckTimeout{30'000};
+constexpr process::Millis kEndTimeout{5'000};
+constexpr process::Millis kSpareTime{10'000};
 
 std::string TraceFile(const launcher::Launcher& launcher) {
   return launcher.dir().folder() + "/logs/bench.trace";
@@ -54,8 +54,8 @@ absl::StatusOr<LoadProcess> LoadProcess::Start(launcher::Launcher& launcher,
   if (!identity.ok()) return identity.status();
   LoadProcess load(launcher, *identity);
   const absl::Status begun =
-      control::WaitUntil({"the workload's first acknowledged MTR", kFirstAckTimeout,
-                          control::Command({"logs", "bench"}), launcher.options().interrupted},
+      process::WaitUntil({"the workload's first acknowledged MTR", kFirstAckTimeout,
+                          process::Command({"logs", "bench"}), launcher.options().interrupted},
                          [&load]() -> absl::StatusOr<bool> {
                            if (absl::Status alive = load.CheckAlive(); !alive.ok()) return alive;
                            return load.trace_.TakeNew().acked > 0;
@@ -67,16 +67,16 @@ absl::StatusOr<LoadProcess> LoadProcess::Start(launcher::Launcher& launcher,
 
 absl::Status LoadProcess::CheckAlive() const {
   if (launcher::StateOf(identity_) != launcher::ProcessState::kDown) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kAborted, {"the workload ended by itself",
+  return process::Failed(absl::StatusCode::kAborted, {"the workload ended by itself",
                                                       launcher_->LastLogLines(launcher::kBench, 5),
-                                                      control::Command({"logs", "bench"})});
+                                                      process::Command({"logs", "bench"})});
 }
 
 absl::StatusOr<LoadWindow> LoadProcess::Watch(uint64_t millis) {
   LoadWindow window;
   const absl::Status watched =
-      control::WaitUntil({absl::StrCat("the workload to report ", millis, " ms of writes"),
-                          control::Millis(millis) + kSpareTime, control::Command({"logs", "bench"}),
+      process::WaitUntil({absl::StrCat("the workload to report ", millis, " ms of writes"),
+                          process::Millis(millis) + kSpareTime, process::Command({"logs", "bench"}),
                           launcher_->options().interrupted},
                          [&]() -> absl::StatusOr<bool> {
                            if (absl::Status alive = CheckAlive(); !alive.ok()) return alive;
@@ -85,22 +85,22 @@ absl::StatusOr<LoadWindow> LoadProcess::Watch(uint64_t millis) {
                          });
   if (!watched.ok()) return watched;
   if (window.acked == 0) {
-    return control::Failed(absl::StatusCode::kUnavailable,
+    return process::Failed(absl::StatusCode::kUnavailable,
                            {"writes have stopped", "no MTR was acknowledged for seconds",
-                            control::Command({"status"})});
+                            process::Command({"status"})});
   }
   if (window.failed != 0 || window.unknown != 0) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kAborted,
         {absl::StrCat(window.failed, " MTRs failed and ", window.unknown, " are unknown"), "",
-         control::Command({"logs", "bench"})});
+         process::Command({"logs", "bench"})});
   }
   return window;
 }
 
 absl::Status LoadProcess::Kill() {
   if (absl::Status sent = launcher::Signal(identity_, SIGKILL); !sent.ok()) return sent;
-  const absl::Status ended = control::WaitUntil(
+  const absl::Status ended = process::WaitUntil(
       {"the workload to end", kEndTimeout, ""}, [this]() -> absl::StatusOr<bool> {
         return launcher::StateOf(identity_) == launcher::ProcessState::kDown;
       });

@@ -15,20 +15,20 @@
 #include "cli/demo/load_process.h"
 #include "cli/format.h"
 #include "cli/verify/verification.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/look.h"
 #include "launcher/machine/process.h"
 #include "launcher/plan.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
 
 constexpr char kVolume[] = "bench";
 constexpr uint64_t kWindowMillis = 3'000;
-constexpr control::Millis kCatchUpTimeout{60'000};
+constexpr process::Millis kCatchUpTimeout{60'000};
 constexpr uint64_t kP99 = 9'900;
 
 using Clock = std::chrono::steady_clock;
@@ -67,10 +67,10 @@ class Tour {
     const launcher::ClusterRecord& record = launcher_->record();
     const size_t up = launcher::Look(*launcher_).UpNodes().size();
     if (up != record.nodes.size()) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("only ", up, " of ", record.nodes.size(), " nodes take part"),
-           "the demo begins with a whole cluster", control::Command({"doctor"})});
+           "the demo begins with a whole cluster", process::Command({"doctor"})});
     }
     options_.tell("cluster up",
                   absl::StrCat(Count(up, "node"), " in ", Count(record.Azs().size(), "AZ"),
@@ -93,11 +93,11 @@ class Tour {
 
   absl::Status CheckVolume() {
     const absl::Status usable = CheckBenchVolumes(*launcher_, {kVolume}, /*force=*/false);
-    if (control::ExitCodeOf(usable) != control::ExitCode::kRefused) return usable;
-    control::Story story = control::StoryOf(usable);
+    if (process::ExitCodeOf(usable) != process::ExitCode::kRefused) return usable;
+    process::Story story = process::StoryOf(usable);
     story.next =
-        "run the demo on a cluster of its own: " + control::Command({"demo", "--dir", "lab"});
-    return control::Refused(story);
+        "run the demo on a cluster of its own: " + process::Command({"demo", "--dir", "lab"});
+    return process::Refused(story);
   }
 
   absl::Status StartLoad() {
@@ -155,10 +155,10 @@ class Tour {
       const auto scl = at_return.find(node);
       missed = std::max(missed, goal - (scl == at_return.end() ? 0 : scl->second));
     }
-    const absl::Status filled = control::WaitUntil(
+    const absl::Status filled = process::WaitUntil(
         {absl::StrCat(absl::StrJoin(nodes, ", "), " to be filled by gossip up to LSN ",
                       Thousands(goal)),
-         kCatchUpTimeout, control::Command({"status"}), options_.launcher.interrupted},
+         kCatchUpTimeout, process::Command({"status"}), options_.launcher.interrupted},
         [&]() -> absl::StatusOr<bool> {
           std::map<std::string, uint64_t> now = Scls();
           for (const std::string& node : nodes) {

@@ -12,10 +12,10 @@
 #include "cli/dynamodb/remove_region.h"
 #include "cli/dynamodb/tables_client.h"
 #include "cli/dynamodb/top.h"
-#include "control/base/paste.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/servers/leftovers.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -58,7 +58,7 @@ absl::Status RunDynamodb(const Session& session, const std::string& volume,
                    {"ca_file", has_tls ? nlohmann::ordered_json(access.ca_file) : nullptr}});
     return absl::OkStatus();
   }
-  const std::string ca = control::Quoted(access.ca_file);
+  const std::string ca = process::Quoted(access.ca_file);
   std::cout << "export AWS_ENDPOINT_URL_DYNAMODB=" << url << "\n"
             << "export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=" << url << "\n"
             << "export AWS_ACCESS_KEY_ID=" << access.key_id

@@ -9,9 +9,9 @@
 #include "cli/format.h"
 #include "compute/dynamodb/tables/keys.h"
 #include "compute/dynamodb/values/json_reader.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
 #include "process/line_file.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -26,7 +26,7 @@ constexpr char kSummaryManifest[] = "manifest-summary.json";
 absl::Status UnusableExport(
     const std::string& path, const std::string& why,
     const std::string& next = "copy the whole export again, with aws s3 sync") {
-  return control::WrongUsage({"cannot import " + control::Quoted(path), why, next});
+  return process::WrongUsage({"cannot import " + process::Quoted(path), why, next});
 }
 
 absl::StatusOr<std::set<fs::path>> FilesBelow(const std::string& directory) {
@@ -68,7 +68,7 @@ absl::Status CheckAgainstSummary(const fs::path& manifest, const std::vector<Exp
                         absl::StrCat("it lists ", Count(listed, "item"), ", but ", kSummaryManifest,
                                      " says ", exported),
                         "copy the export again; if you left items out on purpose, delete " +
-                            control::Quoted(summary));
+                            process::Quoted(summary));
 }
 
 // Keys are those of the bucket, so only their last part is used. A file may have been unpacked.
@@ -117,7 +117,7 @@ absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& dire
   }
   if (manifests.size() > 1)
     return UnusableExport(directory, "it has several exports",
-                          "name one, such as " + control::Quoted(manifests.back().parent_path()));
+                          "name one, such as " + process::Quoted(manifests.back().parent_path()));
   if (manifests.size() == 1) return FilesInManifest(manifests.front());
   if (is_from_aws)
     return UnusableExport(directory, "it lacks manifest-files.json, so it may lack data too");

@@ -18,9 +18,9 @@
 #include "cli/progress.h"
 #include "compute/dynamodb/tables/keys.h"
 #include "compute/dynamodb/values/value_json.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
 #include "process/line_file.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -36,7 +36,7 @@ absl::StatusOr<nlohmann::json> ReadDefinition(const std::string& path) {
   // That parser limits the depth.
   if (dynamodb::Json::Parse(text, [](dynamodb::Json) { return absl::OkStatus(); }).ok())
     return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-  return control::WrongUsage({control::Quoted(path) + " is not JSON", "",
+  return process::WrongUsage({process::Quoted(path) + " is not JSON", "",
                               "save the output of aws dynamodb describe-table --output json"});
 }
 
@@ -48,7 +48,7 @@ absl::StatusOr<nlohmann::json> DefinitionOf(const ImportOptions& options) {
   };
   if (options.key.empty() || options.key.size() > 2 ||
       !std::ranges::all_of(options.key, is_typed)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"the import needs the table's key", "an export does not have it",
          "--key customer:S,day:N with the types S, N or B; or --definition FILE"});
   }
@@ -116,7 +116,7 @@ class Importer {
   absl::Status Begin(const nlohmann::json& request) {
     const auto begun = CallTables(api_, "HexadBeginImport", request);
     if (dynamodb::ErrorType(begun.status()) == dynamodb::kInUseError) {
-      return control::Refused(
+      return process::Refused(
           {"table " + table_ + " exists",
            "it is complete, or is being filled from other files or with another definition",
            "choose another name, or delete that table"});
@@ -174,7 +174,7 @@ class Importer {
   }
 
   absl::Status Unfinished(const absl::Status& cause) const {
-    return control::Failed(
+    return process::Failed(
         absl::IsCancelled(cause) ? cause.code() : absl::StatusCode::kUnavailable,
         {absl::StrCat("the import of ", table_, " stopped after about ", Count(stored_, "item"),
                       ", and can be resumed"),
@@ -189,7 +189,7 @@ class Importer {
                                              {"Items", nlohmann::json::array()},
                                              {"Abandon", true}})
                                      .status();
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kDataLoss,
         {"cannot import " + place, std::string(cause.message()),
          deleted.ok() ? "correct the file or the key, and import again; no table was created"

@@ -18,11 +18,11 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/servers/leftovers.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -111,13 +111,13 @@ class RegionJoin {
     if (absl::Status own = cluster.jobs.Read(cluster.job).status(); absl::IsFailedPrecondition(own))
       return own;
     if (!regions_.emplace(cluster.self.label, cluster.self).second) {
-      return control::WrongUsage(
+      return process::WrongUsage(
           {"two of the clusters are called " + cluster.self.label,
            "a region has the name of its directory",
            "name each cluster once, and give their directories different names"});
     }
     if (regions_.size() > kMaxRegions)
-      return control::Refused({"a table has at most 8 regions", "", "remove one with --remove"});
+      return process::Refused({"a table has at most 8 regions", "", "remove one with --remove"});
     clusters_.push_back(std::move(cluster));
     return absl::OkStatus();
   }
@@ -147,7 +147,7 @@ class RegionJoin {
       std::tie(seed_, definition_, best) = std::tuple(&cluster, description, rank);
     }
     if (seed_ != nullptr) return absl::OkStatus();
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("volume ", volume_, " has no active table ", table_), "",
                             "create it, finish its import, or name its volume with --volume"});
   }
@@ -161,9 +161,9 @@ class RegionJoin {
                                : absl::NotFoundError("its directory is unknown");
       if (absl::IsCancelled(added)) return added;
       if (added.ok()) continue;
-      return control::Refused(
+      return process::Refused(
           {absl::StrCat("region ", label, " of table ", table_, " must take part"),
-           control::StoryOf(added).what,
+           process::StoryOf(added).what,
            "start it, name it with --with, or give it up with --remove " + label});
     }
     return absl::OkStatus();
@@ -177,7 +177,7 @@ class RegionJoin {
         if (known == one.known.end() || known->second.path == other.self.path ||
             other.known.contains(one.self.label))
           continue;
-        return control::Refused(
+        return process::Refused(
             {absl::StrCat(one.self.label, " has another region called ", known->first),
              "that one is in " + known->second.path,
              "rename the directory, or give the other up with --remove " + known->first});
@@ -191,7 +191,7 @@ class RegionJoin {
     for (const TableCluster* one : members_) {
       for (const TableCluster* other : members_) {
         if (one == other || one->PeersOf(table_).contains(other->RegionOf(table_))) continue;
-        return control::Refused({absl::StrCat("table ", table_, " in ", one->self.label,
+        return process::Refused({absl::StrCat("table ", table_, " in ", one->self.label,
                                               " is not paired with the one in ", other->self.label),
                                  "a region that was removed joins again empty", kReplaceOne});
       }
@@ -206,7 +206,7 @@ class RegionJoin {
                                           seed_->self.label, " cannot be paired");
 
     if (KeyTextOf(own) != KeyTextOf(definition_))
-      return control::Refused(
+      return process::Refused(
           {what, absl::StrCat("their keys are ", KeyTextOf(own), " and ", KeyTextOf(definition_)),
            kReplaceOne});
     if (own["ItemCount"] == 0 && own["TableStatus"] == "ACTIVE") {
@@ -216,7 +216,7 @@ class RegionJoin {
                 << (ttl.is_null() ? " and stream\n" : ", stream and TTL\n");
       return absl::OkStatus();
     }
-    return control::Refused({what, "neither is new, and one of them joins empty", kReplaceOne});
+    return process::Refused({what, "neither is new, and one of them joins empty", kReplaceOne});
   }
 
   absl::Status CreateLikeSeed(TableCluster& joiner) const {
@@ -285,7 +285,7 @@ class RegionJoin {
       progress.Set(count, std::max(count, definition_.value("ItemCount", uint64_t{0})));
       if (report.error.empty() || now - advanced_at < std::chrono::seconds(10))
         return own["TableStatus"] == "ACTIVE";
-      return control::Failed(absl::StatusCode::kUnavailable,
+      return process::Failed(absl::StatusCode::kUnavailable,
                              {"the copy to " + cluster.self.label + " is stuck", report.error,
                               "remove the cause; it continues by itself"});
     };

@@ -10,10 +10,10 @@
 #include "cli/dynamodb/table_cluster.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
 #include "control/volume_role.h"
 #include "launcher/dynamodb/addresses.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -79,11 +79,11 @@ absl::StatusOr<std::deque<TableCluster>> ReachRegions(const Session& session, Ta
     const absl::Status status =
         other.ok() ? HandOver(own, *other, removal.leavers) : other.status();
     if (Interrupted()) return absl::CancelledError("interrupted");
-    const std::string why = control::StoryOf(status).what;
+    const std::string why = process::StoryOf(status).what;
     if (status.ok()) {
       reached.push_back(*std::move(other));
     } else if (must_hand_over && is_known) {
-      return control::Refused({"region " + label + " may lack the last writes", why,
+      return process::Refused({"region " + label + " may lack the last writes", why,
                                "try again, or leave anyway with --remove " + own.self.label});
     } else {
       std::cerr << "warning: " << label << " is not told: " << why << ". Run --remove there too\n";
@@ -107,7 +107,7 @@ absl::Status StopWithoutTables(const Session& session, const std::string& volume
   session.Say(absl::StrCat(
       "the replication of ", volume,
       stopped.ok() ? " has stopped;" : " does not run here; if this was a region, then",
-      " in another region, run: hexad dynamodb replicate --remove ", control::Quoted(label),
+      " in another region, run: hexad dynamodb replicate --remove ", process::Quoted(label),
       " --volume ", volume));
   return absl::OkStatus();
 }
@@ -127,10 +127,10 @@ absl::Status RemoveRegion(const Session& session, const std::string& volume,
   if (leavers.empty() &&
       (!table.empty() || (label != own.self.label && !own.known.contains(label)))) {
     RETURN_IF_ERROR(own.UpdateJob({}));  // an earlier attempt may have ended before that
-    return control::Failed(absl::StatusCode::kNotFound,
-                           {absl::StrCat(control::Quoted(label), " is no region of ",
+    return process::Failed(absl::StatusCode::kNotFound,
+                           {absl::StrCat(process::Quoted(label), " is no region of ",
                                          table.empty() ? "volume " + volume : "table " + table),
-                            "", control::Command({"status"})});
+                            "", process::Command({"status"})});
   }
   ASSIGN_OR_RETURN(auto clusters, ReachRegions(session, own, removal, is_planned));
   clusters.push_back(std::move(own));

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/tables_client.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/addresses.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -58,7 +58,7 @@ absl::Status TableCluster::SetPeers(const std::string& table, const std::set<std
                             {"After", peers}};
   if (!joining.seed.empty()) request["Seed"] = joining.seed;
   if (const absl::Status set = CallTables(api, "HexadSetPeers", request).status(); !set.ok()) {
-    return control::Failed(
+    return process::Failed(
         set.code(), {absl::StrCat("cannot change the regions of ", table, " in ", self.label),
                      std::string(set.message()), "repeat the command"});
   }
@@ -79,7 +79,7 @@ absl::Status TableCluster::UpdateJob(RegionsByLabel regions) {
   control::ReplicationSpec wanted{{self}};
   for (const std::string& label : labels) {
     if (!regions.contains(label))
-      return control::Refused(
+      return process::Refused(
           {absl::StrCat(self.label, " does not know where region ", label, " is"), "",
            "name its directory with --with, or give it up with --remove " + label});
     wanted.regions.push_back(regions[label]);

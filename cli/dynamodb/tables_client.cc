@@ -4,12 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
-#include "control/base/wait.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -41,15 +41,15 @@ absl::StatusOr<dynamodb::ApiClient> ConnectToTables(const launcher::ClusterDir& 
   if (checked.ok()) return api;
   if (absl::IsCancelled(checked)) return checked;
   if (dynamodb::ErrorType(checked) == dynamodb::kNotFoundError) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kNotFound,
         {absl::StrCat(dir.shown(), " has no volume ", volume), "",
-         "name it with --volume, or create it: " + control::Command({"dynamodb", volume})});
+         "name it with --volume, or create it: " + process::Command({"dynamodb", volume})});
   }
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("cannot read the tables of ", volume, " in ", dir.shown()),
-       std::string(checked.message()), control::Command({"status", "--dir", dir.shown()})});
+       std::string(checked.message()), process::Command({"status", "--dir", dir.shown()})});
 }
 
 absl::StatusOr<nlohmann::json> CallTables(dynamodb::ApiClient& api, std::string_view operation,
@@ -66,7 +66,7 @@ absl::StatusOr<nlohmann::json> CallPatiently(dynamodb::ApiClient& api, std::stri
     return response.ok() || !dynamodb::ErrorType(response.status()).empty();
   };
   absl::Status waited =
-      control::WaitUntil({"DynamoDB", control::Millis(30'000), "", Interrupted}, attempt);
+      process::WaitUntil({"DynamoDB", process::Millis(30'000), "", Interrupted}, attempt);
   if (absl::IsCancelled(waited)) return waited;
   return response;
 }

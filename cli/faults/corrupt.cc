@@ -20,14 +20,14 @@
 #include "cli/interrupt.h"
 #include "cli/status/fault_marks.h"
 #include "cli/verify/verification.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/plan.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "process/unique_fd.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -60,11 +60,11 @@ absl::StatusOr<Victim> ChooseVictim(const launcher::ClusterDir& dir,
         std::tuple(volume->name, entry.path(), bytes);
   }
   if (victim.bytes > 0) return victim;
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {node + " has no data to corrupt", "only bulk writes go to its value files",
        "start a database, or: " +
-           control::Command({"bench", "write", "--seconds", "1", "--record-bytes", "4000"})});
+           process::Command({"bench", "write", "--seconds", "1", "--record-bytes", "4000"})});
 }
 
 // One bit in each of `bits` equal parts. The offsets differ between nodes, as real damage does.
@@ -123,11 +123,11 @@ int ShowFindings(const Session& session, const launcher::ClusterDir& dir, Victim
 
 // `verify` reads every page on every copy, so it also finds what the scrubber has not reached yet.
 absl::Status FollowRepair(const Session& session, launcher::Launcher& launcher, Victim& victim) {
-  constexpr control::Millis kPatience{120'000};
+  constexpr process::Millis kPatience{120'000};
   int findings = 0;
   std::optional<Verification> equal;
-  RETURN_IF_ERROR(control::WaitUntil(
-      {"the repair of " + victim.node, kPatience, control::Command({"doctor"}), Interrupted},
+  RETURN_IF_ERROR(process::WaitUntil(
+      {"the repair of " + victim.node, kPatience, process::Command({"doctor"}), Interrupted},
       [&]() -> absl::StatusOr<bool> {
         findings += ShowFindings(session, launcher.dir(), victim);
         const auto unhealthy = launcher::Look(launcher).unhealthy;

@@ -12,7 +12,7 @@
 #include "cli/interrupt.h"
 #include "cli/status/fault_marks.h"
 #include "cli/target.h"
-#include "control/base/paste.h"
+#include "process/messages/paste.h"
 
 namespace hexad::cli {
 namespace {
@@ -81,7 +81,7 @@ std::vector<std::string> TimedFaultsText(const std::string& cluster_dir) {
                                  left_s > -kOverdueSeconds
                                      ? " ends in " + Seconds(std::max(left_s, 0.0))
                                      : " is overdue by " + Seconds(-left_s) + ".  Next: " +
-                                           control::Command({needs_up ? "up" : "heal"})));
+                                           process::Command({needs_up ? "up" : "heal"})));
   }
   return lines;
 }

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/backup/last_commit.h"
 #include "cli/interrupt.h"
-#include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -44,7 +44,7 @@ bool BackupGuard::IsRunnerDown() const {
 }
 
 absl::Status BackupGuard::AwaitCommit(Lsn commit) {
-  constexpr control::Millis kTimeout{15'000};
+  constexpr process::Millis kTimeout{15'000};
   bool may_restart = job_.backup()->every > Duration::Seconds(2);
   const auto is_over = [&](const control::JobReport& report) -> absl::StatusOr<bool> {
     // The runner may have begun another series.
@@ -66,17 +66,17 @@ absl::Status BackupGuard::AwaitCommit(Lsn commit) {
 absl::Status BackupGuard::CheckArchive(const absl::StatusOr<Lsn>& commit) {
   const auto reach = commit.ok() ? ReadSeriesReach(job_, *commit) : commit.status();
   if (absl::IsCancelled(reach.status())) return reach.status();
-  const std::string next = IsRunnerDown() ? "start the runner: " + control::Command({"up"})
-                                          : control::Command({"doctor"});
+  const std::string next = IsRunnerDown() ? "start the runner: " + process::Command({"up"})
+                                          : process::Command({"doctor"});
   if (!reach.ok()) {
-    const control::Story cause = control::StoryOf(reach.status());
-    return control::Failed(
+    const process::Story cause = process::StoryOf(reach.status());
+    return process::Failed(
         reach.status().code(),
         {absl::StrCat("the ", job_.id().text(), " may lack the last commits"),
          absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why), next});
   }
   if (!reach->has_last_commit) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("the ", job_.id().text(), " lacks the last commits"), reach->text, next});
   }
   restorable_ = *commit;

@@ -4,9 +4,9 @@
 
 #include "backtrack/live_writer.h"
 #include "cli/guards/guard_flags.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "launcher/servers/guard_checks.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "quorum/sets/replication.h"
 
@@ -47,9 +47,9 @@ absl::Status DropGuards::KeepWritersOff(const launcher::Launcher& launcher, bool
   launcher::GuardChecks checks;
   checks.backup = OpenAndCheckBackup(launcher, force);
   if (backtrack::IsLiveWriter(checks.backup)) {
-    return control::Refused(
+    return process::Refused(
         {"volume " + volume_.name + " is in use", std::string(checks.backup.message()),
-         "to override: " + control::Command({"volume", "drop", volume_.name, "--force"})});
+         "to override: " + process::Command({"volume", "drop", volume_.name, "--force"})});
   }
   const char* fenced = force && is_writer() ? ", whose writer is fenced now" : "";
   return launcher::RefuseIfGuarded("cannot drop volume " + volume_.name + fenced, checks, {});
@@ -65,14 +65,14 @@ absl::Status DropGuards::OpenAndCheckBackup(const launcher::Launcher& launcher, 
   if (opened.status().GetPayload(quorum::kVolumeRolePayload).has_value()) return absl::OkStatus();
   if (backtrack::IsLiveWriter(opened.status())) return opened.status();
   if (!opened.ok()) {
-    return control::Failed(opened.status().code(),
+    return process::Failed(opened.status().code(),
                            {"writers cannot be kept off, so the backup may miss commits",
-                            std::string(opened.status().message()), control::Command({"status"})});
+                            std::string(opened.status().message()), process::Command({"status"})});
   }
   writer_ = *opened;
   RETURN_IF_ERROR(backup_->CatchUpAndCheck(writer_->vdl()));
   if (writer_->Status().mode != compute::VolumeMode::kFenced) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {"another writer has opened it, whose commits the backup may lack", "", "stop that writer"});
 }
 

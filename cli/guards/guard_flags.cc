@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <iostream>
 
-#include "control/base/explain.h"
 #include "launcher/servers/guard_checks.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 
@@ -23,8 +23,8 @@ void AddGuardFlags(CLI::App& command, std::initializer_list<servers::Guard> guar
 }
 
 void WarnOfRefusal(const absl::Status& verdict) {
-  if (control::ExitCodeOf(verdict) != control::ExitCode::kRefused) return;
-  const control::Story story = control::StoryOf(verdict);
+  if (process::ExitCodeOf(verdict) != process::ExitCode::kRefused) return;
+  const process::Story story = process::StoryOf(verdict);
   std::cerr << "warning: it would be refused as things are now: " << story.why
             << "\n  next: " << story.next << "\n";
 }

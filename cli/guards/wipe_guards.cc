@@ -13,11 +13,11 @@
 #include "absl/strings/str_split.h"
 #include "cli/guards/backup_guard.h"
 #include "compute/repair/catalog.h"
-#include "control/base/explain.h"
 #include "control/jobs/job_codec.h"
 #include "control/volume_policy.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/guard_checks.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -72,10 +72,10 @@ std::string ShortList(std::span<const std::string> names) {
 absl::Status CheckNoneProtected(const std::vector<std::string>& names) {
   if (names.empty()) return absl::OkStatus();
   const std::string list = ShortList(names);
-  return control::Refused(
+  return process::Refused(
       {names.size() == 1 ? "volume " + list + " is protected"
                          : "volumes " + list + " are protected",
-       "", "while the cluster runs: " + control::Command({"volume", "unprotect", names.front()})});
+       "", "while the cluster runs: " + process::Command({"volume", "unprotect", names.front()})});
 }
 
 absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string& name,
@@ -84,8 +84,8 @@ absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string
   if (absl::IsNotFound(volume.status())) return absl::OkStatus();
   auto backup = volume.ok() ? BackupGuard::Of(launcher, *volume) : volume.status();
   if (!backup.ok()) {
-    const control::Story cause = control::StoryOf(backup.status());
-    return control::Failed(backup.status().code(), {"the backup of " + name + " cannot be checked",
+    const process::Story cause = process::StoryOf(backup.status());
+    return process::Failed(backup.status().code(), {"the backup of " + name + " cannot be checked",
                                                     cause.what, cause.next});
   }
   if (!backup->has_value()) return absl::OkStatus();
@@ -100,10 +100,10 @@ absl::Status CheckBackupsOf(const launcher::Launcher& launcher, std::span<const 
     absl::Status checked = CheckBackupOf(launcher, names.front(), dry_run);
     if (checked.ok()) continue;
     if (names.size() == 1 || absl::IsCancelled(checked)) return checked;
-    control::Story story = control::StoryOf(checked);
+    process::Story story = process::StoryOf(checked);
     absl::StrAppend(&story.why, "; the backups of ", ShortList(names.subspan(1)),
                     " may lack commits too");
-    return control::Failed(checked.code(), story);
+    return process::Failed(checked.code(), story);
   }
   return absl::OkStatus();
 }
@@ -146,9 +146,9 @@ absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& lau
   // A majority of at most six voters has each change.
   const size_t majority = std::min<size_t>(listings.size(), 6) / 2 + 1;
   if (unreadable >= (newest.empty() ? 1 : majority)) {
-    return control::Failed(absl::StatusCode::kUnavailable,
+    return process::Failed(absl::StatusCode::kUnavailable,
                            {"too few disks can be read to find protections and backups", error,
-                            control::Command({"doctor"})});
+                            process::Command({"doctor"})});
   }
   RegisterValues values;
   for (auto& [key, state] : newest) values[key] = std::move(state.value);

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/hosts/commands.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
+#include "process/messages/explain.h"
 #include "proto/tls/certificate.h"
 
 namespace hexad::cli {
@@ -27,7 +27,7 @@ absl::Status CheckHoldsNoOtherKey(const std::string& out, const std::string& nam
   if (has_key == has_topology && (!identity.ok() || identity->name == name)) {
     return absl::OkStatus();
   }
-  return control::Refused({absl::StrCat(out, " has a ", has_key ? "tls.key" : "topology.toml",
+  return process::Refused({absl::StrCat(out, " has a ", has_key ? "tls.key" : "topology.toml",
                                         " that is not ", name, "'s"),
                            "it would be overwritten",
                            "choose another directory with --out, or delete the file"});
@@ -39,9 +39,9 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
   const auto role = proto::tls::ParseRole(options.role);
   if (!role || name.size() > kMaxNameBytes ||
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
-    return control::WrongUsage({"the client's name is invalid",
+    return process::WrongUsage({"the client's name is invalid",
                                 "a name is 1 to 48 characters of a-z, 0-9, - and _",
-                                control::Command({"cert", options.role, "app"})});
+                                process::Command({"cert", options.role, "app"})});
   }
   const auto dir = launcher::ClusterDir::Open(session.dir);
   if (!dir.ok()) return dir.status();
@@ -58,8 +58,8 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
   }
   session.Say(absl::StrCat("wrote ", options.role, ".", name, " to ", out, "; valid until ",
                            proto::tls::FormatUnixSeconds(*expires_s)));
-  session.Say(absl::StrCat("Use it with:  --tls ", control::Quoted(out), " --topology ",
-                           control::Quoted(out + "/topology.toml")));
+  session.Say(absl::StrCat("Use it with:  --tls ", process::Quoted(out), " --topology ",
+                           process::Quoted(out + "/topology.toml")));
   return absl::OkStatus();
 }
 

@@ -13,21 +13,21 @@
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/hosts/doctor_servers.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/unreachable.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 #include "proto/tls/credentials.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Command;
 using control::NodeProbe;
 using launcher::ClusterRecord;
+using process::Command;
 
 constexpr int64_t kMaxSkewUs = 1'000'000;
 constexpr int64_t kRenewWithinS = int64_t{30} * 86'400;
-constexpr control::Millis kProbeNodesTimeout{2'000};
+constexpr process::Millis kProbeNodesTimeout{2'000};
 
 std::string HostNameOf(const ClusterRecord& record, size_t node) {
   const launcher::HostRecord* host = record.HostOf(record.nodes[node].id);
@@ -82,7 +82,7 @@ void CheckHostedProcesses(const launcher::Launcher& launcher,
     // A compute exits until the cluster is formed.
     if (formed && compute.role == "silent") silent.push_back(compute.record.id);
   }
-  for (control::Story& story : launcher::ExplainUnreachable(launcher, silent)) {
+  for (process::Story& story : launcher::ExplainUnreachable(launcher, silent)) {
     findings.push_back(
         {Severity::kProblem, std::move(story.what), std::move(story.why), std::move(story.next)});
   }

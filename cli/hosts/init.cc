@@ -11,9 +11,9 @@
 #include "cli/hosts/commands.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
-#include "control/base/explain.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/admin_directory.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -121,7 +121,7 @@ void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
   if (plan.new_password)
     session.Say("This is a NEW password: each server uses it from its next start.");
   session.Say("Next:  copy each bundle to its host, and run there as root:  hexad join HOST.tar");
-  session.Say("Then:  " + control::Command({"up"}));
+  session.Say("Then:  " + process::Command({"up"}));
   if (record.deployment.serial > 1) return;
   session.Say(absl::StrCat("Back up ", session.dir,
                            " and keep it private: it holds the CA's key and the password."));
@@ -164,7 +164,7 @@ absl::Status RemoveHostedNode(const Session& session, launcher::Launcher& launch
   session.Say(absl::StrCat("removed ", id, " from the cluster file; /var/lib/hexad/", id, " on ",
                            host->name, " is left as it is"));
   if (host_leaves) session.Say("Stop its host:  " + RetireCommand(host->name));
-  session.Say(absl::StrCat("Next:  ", control::Command({"init"}),
+  session.Say(absl::StrCat("Next:  ", process::Command({"init"}),
                            ", then hexad join on each host with its new bundle"));
   return absl::OkStatus();
 }

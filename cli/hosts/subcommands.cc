@@ -11,13 +11,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
-#include "control/base/explain.h"
-#include "control/base/host_commands.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
+#include "process/messages/host_commands.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
 
@@ -159,8 +159,8 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
     if (host == nullptr) continue;
     const bool is_node = record.FindNode(process) != nullptr;
     lines.push_back(
-        absl::StrCat("ssh ", control::Quoted("root@" + host->name), " ", command, " ",
-                     is_node ? control::Quoted("hexad-node@" + process) : "hexad-compute"));
+        absl::StrCat("ssh ", process::Quoted("root@" + host->name), " ", command, " ",
+                     is_node ? process::Quoted("hexad-node@" + process) : "hexad-compute"));
   }
   if (!lines.empty()) return absl::StrJoin(lines, "; ");
   if (target == launcher::kCompute)
@@ -189,12 +189,12 @@ std::string WipeCommand(const launcher::ClusterRecord& record, const std::string
       "systemctl start hexad-node@$0",
       node);
   return absl::StrCat("printf '%s\\n'", others, " | xargs -I NODE ",
-                      control::Command({"status", "--wait", "--node", "NODE"}), " && ssh ",
-                      control::Quoted("root@" + host->name), " ", control::Quoted(steps));
+                      process::Command({"status", "--wait", "--node", "NODE"}), " && ssh ",
+                      process::Quoted("root@" + host->name), " ", process::Quoted(steps));
 }
 
 // For a subcommand that would need systemd, or a change of the bundles.
-std::string KubernetesCommand(const launcher::ClusterRecord& record, const control::Pod& first,
+std::string KubernetesCommand(const launcher::ClusterRecord& record, const process::Pod& first,
                               std::string_view path, const std::string& target) {
   if (path == "init")
     return first.HelmUpgrade("-f VALUES") + ", with its servers, dynamodb or clones";
@@ -203,9 +203,9 @@ std::string KubernetesCommand(const launcher::ClusterRecord& record, const contr
   if (path.starts_with("node "))
     return "see Limits in docs/guides/kubernetes.md: the chart has six nodes";
   if (path == "pause" || path == "resume")
-    return control::Command(absl::StrSplit(kTestCluster, ' '));
+    return process::Command(absl::StrSplit(kTestCluster, ' '));
   const launcher::HostRecord* host = record.HostOf(target);
-  const auto pod = host == nullptr ? std::nullopt : control::PodOf(host->name);
+  const auto pod = host == nullptr ? std::nullopt : process::PodOf(host->name);
   const std::string name = pod ? pod->name : "POD";
   if (path == "logs") return first.Kubectl("logs --all-containers " + name);
   if (path != "wipe") return first.Kubectl("delete pod " + name);
@@ -243,7 +243,7 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
                                           const std::vector<std::string>& words) {
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr || std::ranges::count(words, "--dir") != 0) return std::nullopt;
-  if (row->handling == OnHosts::kReplaced) return control::Command(absl::StrSplit(row->text, ' '));
+  if (row->handling == OnHosts::kReplaced) return process::Command(absl::StrSplit(row->text, ' '));
   const std::string target = words.size() > 1 ? words[1] : "";
   std::optional<std::string> instead;
   if (row->handling == OnHosts::kLocalOnly) instead = row->text;
@@ -255,7 +255,7 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
     return KubernetesCommand(dir.record(), *pod, row->path, target);
   if (row->handling != OnHosts::kAddHost) return instead;
   const bool has_zone = words.size() > 2 && words[words.size() - 2] == "--az";
-  return control::Command({"init", "--hosts",
+  return process::Command({"init", "--hosts",
                            absl::StrCat(launcher::FormatHostList(dir.record().deployment.hosts),
                                         ",", has_zone ? words.back() : "ZONE", "=HOST")});
 }
@@ -266,15 +266,15 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
   const std::vector<std::string> words = ParsedWords(app);
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr) {
-    return control::Refused({"this subcommand does not support a cluster on hosts", "", ""});
+    return process::Refused({"this subcommand does not support a cluster on hosts", "", ""});
   }
   if (auto instead = InsteadOnHosts(*dir, words)) {
     if (dir->record().deployment.FirstPod()) {
-      return control::Refused(
+      return process::Refused(
           {absl::StrCat("hexad ", std::string(row->path), " does not apply on Kubernetes"), "",
            *std::move(instead)});
     }
-    return control::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
+    return process::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
                                           directory, ", a cluster on hosts"),
                              row->why, *std::move(instead)});
   }
@@ -285,15 +285,15 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
   if (dir->tls_dir().empty()) return absl::OkStatus();
   absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();
   if (usable.ok()) return usable;
-  return control::Failed(
+  return process::Failed(
       usable.code(), {"the administrator's certificate is unusable", std::string(usable.message()),
-                      "issue a new one: " + control::Command({"init"})});
+                      "issue a new one: " + process::Command({"init"})});
 }
 
 void SuggestHostCommands(const std::string& directory) {
   auto dir = OpenIfOnHosts(directory);
   if (!dir) return;
-  control::RewriteCommandsWith([dir = *std::move(dir)](const std::vector<std::string>& words) {
+  process::RewriteCommandsWith([dir = *std::move(dir)](const std::vector<std::string>& words) {
     return InsteadOnHosts(dir, words);
   });
 }

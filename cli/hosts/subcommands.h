@@ -24,7 +24,7 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
 // OK unless `directory` holds a cluster on hosts.
 absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory);
 
-// Makes control::Command use InsteadOnHosts, if `directory` holds a cluster on hosts.
+// Makes process::Command use InsteadOnHosts, if `directory` holds a cluster on hosts.
 // REQUIRES: no other thread runs yet.
 void SuggestHostCommands(const std::string& directory);
 

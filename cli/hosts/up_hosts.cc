@@ -8,13 +8,13 @@
 #include "cli/hosts/commands.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
-#include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/leftovers.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -23,7 +23,7 @@ using ServersOnHosts = std::vector<launcher::RunningServer>;
 
 absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   if (request.replicas) {
-    return control::Refused(
+    return process::Refused(
         {"--replicas does not apply to a cluster on hosts",
          "the bundles have no unit for SQL replicas",
          "run one by hand with hexad-compute --replica: docs/guides/replicas.md"});
@@ -33,9 +33,9 @@ absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
       !request.standbys && !request.allow_users && request.cache == process::CacheSettings()) {
     return absl::OkStatus();
   }
-  return control::Refused({"these options do not apply to a cluster on hosts",
+  return process::Refused({"these options do not apply to a cluster on hosts",
                            "its processes get theirs from the bundles and /etc/default/hexad",
-                           control::Command({"init", "--help"})});
+                           process::Command({"init", "--help"})});
 }
 
 absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
@@ -53,7 +53,7 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
       continue;
     }
     launcher.options().say(absl::StrCat(
-        "DynamoDB serves ", *url, "; for its key:  ", control::Command({"dynamodb", volume})));
+        "DynamoDB serves ", *url, "; for its key:  ", process::Command({"dynamodb", volume})));
   }
   return launcher::BringUpServers(launcher);
 }
@@ -61,7 +61,7 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
 void ReportTroubles(const Session& session, const launcher::Launcher& launcher) {
   nlohmann::ordered_json troubles = nlohmann::ordered_json::array();
   for (const absl::Status& trouble : launcher.troubles()) {
-    const control::Story story = control::StoryOf(trouble);
+    const process::Story story = process::StoryOf(trouble);
     troubles.push_back({{"what", story.what}, {"why", story.why}, {"next", story.next}});
     if (!session.json) std::cerr << "hexad: " << trouble.message() << "\n";
   }
@@ -90,7 +90,7 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
       cluster.UpNodes().size(), " of ", cluster.nodes.size(),
       " nodes are up.  Can lose now: ", CanLoseInWords(slack.write, slack.read, only_deletions)));
   if (std::ranges::any_of(cluster.nodes, [](const auto& node) { return node.pgs_to_fill != 0; })) {
-    session.Say("Wait for the rebuild:  " + control::Command({"status", "--wait"}));
+    session.Say("Wait for the rebuild:  " + process::Command({"status", "--wait"}));
   }
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   for (const launcher::RunningServer& server : *servers) {

@@ -13,22 +13,22 @@
 #include "cli/repair_text.h"
 #include "cli/table.h"
 #include "compute/place_text.h"
-#include "control/base/explain.h"
-#include "control/base/host_commands.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/runner_name.h"
+#include "process/messages/explain.h"
+#include "process/messages/host_commands.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Command;
 using control::JobKind;
 using control::JobPhase;
 using control::JobReport;
 using control::JobsPicture;
 using control::JobStatus;
 using control::ProcessState;
-using control::Story;
+using process::Command;
+using process::Story;
 using quorum::VolumeRole;
 
 constexpr Duration kStalledLag = Duration::Seconds(30);  // besides a backup's interval
@@ -44,7 +44,7 @@ std::string SpanText(Duration span) {
 }
 
 std::string OneLine(const std::string& error) {
-  const Story story = control::StoryOf(absl::UnknownError(error));
+  const Story story = process::StoryOf(absl::UnknownError(error));
   return absl::StrReplaceAll(story.why.empty() ? story.what : story.what + ": " + story.why,
                              {{"\n", " "}});
 }
@@ -77,7 +77,7 @@ class JobDescriber {
 
   std::string LogCommand(const JobReport& report) const {
     if (report.runner == control::kLocalRunner) return Command({"logs", launcher::kRunner});
-    return control::LogCommandOn(report.runner, "hexad-runner");
+    return process::LogCommandOn(report.runner, "hexad-runner");
   }
 
   void Fail(const std::string& state, Story story) {

@@ -4,9 +4,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/runner/runner.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -24,7 +24,7 @@ absl::Status RunRunner(const Session& session, const RunnerArguments& arguments)
   if (!launcher.ok()) return launcher.status();
   if (!launcher->record().on_hosts())
     return launcher::RunLocalRunner(*launcher, arguments.detached);
-  return control::Refused({"backups and mirrors of this cluster run on its hosts", "",
+  return process::Refused({"backups and mirrors of this cluster run on its hosts", "",
                            "on each host: systemctl enable --now hexad-runner"});
 }
 

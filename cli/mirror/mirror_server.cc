@@ -97,15 +97,15 @@ absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launch
                                                                 const MirrorArguments& arguments,
                                                                 const std::string& label) {
   const std::string outcome = label + " is the primary";
-  const std::string again = control::Command({"mirror", "switch", arguments.volume});
+  const std::string again = process::Command({"mirror", "switch", arguments.volume});
   const std::string interrupted =
       absl::StrCat("interrupted; ", outcome, ".  To start its server: ", again);
   const InterruptMessage message(interrupted);
   auto server = StartSavedServer(launcher, arguments);
   if (server.ok()) return server;
   if (Interrupted()) return absl::CancelledError(interrupted);
-  const std::string next = control::StoryOf(server.status()).next;
-  return control::Failed(server.status().code(),
+  const std::string next = process::StoryOf(server.status()).next;
+  return process::Failed(server.status().code(),
                          {outcome + ", but its server did not start", ReasonOf(server.status()),
                           next.empty() ? again : next});
 }
@@ -125,12 +125,12 @@ void ShowWhatIsMissing(const Session& session, const Region& local, const std::s
   if (session.json) session.Add("has_backup", has_backup);
   if (!has_backup) {
     session.Say(absl::StrCat(volume, " has no backup in ", local.label(), ". To start one: ",
-                             control::Command({"backup", "start", volume, "URL"})));
+                             process::Command({"backup", "start", volume, "URL"})));
   }
   const auto server = control::ServerRegister(local.jobs.cluster(), volume).Read();
   if (server.ok() && !server->endpoint.exists()) {
     session.Say(absl::StrCat("A pool, replicas and --pause-after are not copied. To add them: ",
-                             control::Command({server->engine, volume, "--help"})));
+                             process::Command({server->engine, volume, "--help"})));
   }
 }
 
@@ -147,7 +147,7 @@ absl::StatusOr<bool> RemoteServer::RequestStop() {
 }
 
 absl::StatusOr<bool> RemoteServer::IsMounted() const {
-  const auto callers = control::ListCallers(region_.jobs.cluster(), control::Millis(2'000));
+  const auto callers = control::ListCallers(region_.jobs.cluster(), process::Millis(2'000));
   if (!callers.ok()) return callers.status();
   return std::ranges::any_of(*callers, [this](const proto::Caller& caller) {
     return caller.kind == proto::kMountCaller && caller.volume == volume_ && caller.connected;
@@ -155,7 +155,7 @@ absl::StatusOr<bool> RemoteServer::IsMounted() const {
 }
 
 absl::Status RemoteServer::Stop() {
-  constexpr control::Millis kTimeout{60'000};  // a supervisor kills its server after 30 s
+  constexpr process::Millis kTimeout{60'000};  // a supervisor kills its server after 30 s
   const auto has_server = RequestStop();
   if (!has_server.ok()) return has_server.status();
   if (*has_server)
@@ -165,13 +165,13 @@ absl::Status RemoteServer::Stop() {
     if (!released.ok()) return released;
   }
   const std::string where = absl::StrCat("volume ", volume_, " of ", region_.label());
-  return control::WaitUntil(
+  return process::WaitUntil(
       {where + " to be unmounted", kTimeout, "stop its server or mount there", Interrupted},
       [&]() -> absl::StatusOr<bool> {
         const auto is_mounted = IsMounted();
         if (!is_mounted.ok()) return is_mounted.status();
         if (!*is_mounted || *has_server) return !*is_mounted;
-        return control::Refused(
+        return process::Refused(
             {where + " is mounted", "its unsynced writes would be lost", "unmount it there"});
       });
 }

@@ -12,8 +12,8 @@
 #include "cli/mirror/region.h"
 #include "cli/report.h"
 #include "cli/target.h"
-#include "control/base/micros_since.h"
 #include "control/volume_role.h"
+#include "process/micros_since.h"
 #include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
@@ -30,24 +30,24 @@ std::string CommitsAfter(const std::optional<quorum::LogPosition>& position) {
 absl::Status RefusePromotion(const Session& session, const quorum::Manifest& ours,
                              const std::vector<control::Peer>& peers) {
   const std::string& volume = ours.name;
-  const std::string force = control::Command({"mirror", "promote", volume, "--force"});
-  control::Story story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
+  const std::string force = process::Command({"mirror", "promote", volume, "--force"});
+  process::Story story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
                                     peers.empty() ? "the old primary" : peers.front().label,
                                     " may still take writes"),
                        "mirroring is stopped, so the old primary would never be demoted", force};
-  if (peers.empty()) return control::Refused(story);
+  if (peers.empty()) return process::Refused(story);
   const auto old = Region::Of(launcher::JobCluster::Open(peers.front(), session.LauncherOptions()));
   const auto theirs = old.ok() ? old->Inspect(volume) : old.status();
   if (!theirs.ok()) {
     story.why = ReasonOf(theirs.status());
   } else if (mirror::NextSwitchStep(ours, *theirs).ok()) {
     story.why = peers.front().label + " is reachable, and a switch loses nothing";
-    story.next = absl::StrCat(control::Command({"mirror", "switch", volume}), "; or: ", force);
+    story.next = absl::StrCat(process::Command({"mirror", "switch", volume}), "; or: ", force);
   } else {
     story.why = absl::StrCat(peers.front().label, " is reachable, and its role is ",
                              NameOf(theirs->replication.role));
   }
-  return control::Refused(story);
+  return process::Refused(story);
 }
 
 // OK once the peer's volume is not a primary.
@@ -78,8 +78,8 @@ absl::StatusOr<std::vector<std::string>> DemotePeers(const Session& session, con
   for (const control::Peer& peer : peers) {
     const absl::Status demoted = DemotePeer(session, local, peer, volume);
     if (absl::IsAlreadyExists(demoted)) {
-      return control::Failed(
-          demoted.code(), {ReasonOf(demoted), "", control::Command({"mirror", "start", volume})});
+      return process::Failed(
+          demoted.code(), {ReasonOf(demoted), "", process::Command({"mirror", "start", volume})});
     }
     if (demoted.ok()) session.Say(peer.label + " takes no writes");
     if (!demoted.ok()) undemoted.push_back(peer.label);
@@ -105,10 +105,10 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
   const quorum::ReplicationState& state = ours->replication;
   if (state.role == quorum::VolumeRole::kRestoring) return control::CheckPrimary(state, volume);
   if (state.is_default() || !state.is_readable()) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("volume ", volume, " cannot be promoted"),
          state.is_default() ? "it is a primary" : "its first copy is unfinished",
-         control::Command({"status"})});
+         process::Command({"status"})});
   }
   // A damaged or copied job must not prevent a promotion.
   const auto spec = local->Peers(*ours);
@@ -123,8 +123,8 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
     return position.status();
   });
   if (!promoted.ok()) {
-    return control::Failed(promoted.code(), {absl::StrCat("cannot promote volume ", volume),
-                                             ReasonOf(promoted), control::Command({"status"})});
+    return process::Failed(promoted.code(), {absl::StrCat("cannot promote volume ", volume),
+                                             ReasonOf(promoted), process::Command({"status"})});
   }
   if (session.json) session.Print({{"volume", volume}, {"promoted", !state.is_primary()}});
   if (session.json && *position) {
@@ -139,7 +139,7 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
     return absl::CancelledError(
         "interrupted; the old primary may still take writes. Run the command again");
   }
-  if (session.json) session.Add("took_us", control::MicrosSince(began));
+  if (session.json) session.Add("took_us", process::MicrosSince(began));
   if (server.ok()) ShowServer(session, *server);
   ShowWhatIsMissing(session, *local, volume);
   const auto undemoted = DemotePeers(session, *local, peers, volume);

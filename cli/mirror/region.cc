@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 
@@ -28,13 +28,13 @@ absl::StatusOr<quorum::Manifest> Region::Inspect(const std::string& volume) cons
   const auto command = [this](std::vector<std::string> words) {
     if (jobs.dir() == nullptr) return std::string();
     words.insert(words.end(), {"--dir", jobs.dir()->shown()});
-    return control::Command(words);
+    return process::Command(words);
   };
-  return control::Failed(
+  return process::Failed(
       manifest.status().code(),
-      is_unknown ? control::Story{absl::StrCat(label(), " has no volume ", volume), "",
+      is_unknown ? process::Story{absl::StrCat(label(), " has no volume ", volume), "",
                                   command({"volume", "list"})}
-                 : control::Story{absl::StrCat("cannot read volume ", volume, " of ", label()),
+                 : process::Story{absl::StrCat("cannot read volume ", volume, " of ", label()),
                                   std::string(manifest.status().message()), command({"status"})});
 }
 
@@ -77,13 +77,13 @@ bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster) {
 control::JobId MirrorJob(const std::string& volume) { return {control::JobKind::kMirror, volume}; }
 
 std::string ReasonOf(const absl::Status& status) {
-  const control::Story story = control::StoryOf(status);
+  const process::Story story = process::StoryOf(status);
   return story.why.empty() ? story.what : absl::StrCat(story.what, ": ", story.why);
 }
 
 void WarnThat(const std::string& what, const absl::Status& status) {
   if (status.ok()) return;
-  const std::string next = control::StoryOf(status).next;
+  const std::string next = process::StoryOf(status).next;
   std::cerr << "warning: " << what << ": " << ReasonOf(status) << (next.empty() ? "" : "\n  next: ")
             << next << "\n";
 }

@@ -31,9 +31,9 @@ absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
   if (arguments.from.empty()) {
     const auto spec = local.jobs.Read(MirrorJob(volume));
     if (absl::IsNotFound(spec.status())) {
-      return control::WrongUsage({absl::StrCat("the primary of volume ", volume, " is not known"),
+      return process::WrongUsage({absl::StrCat("the primary of volume ", volume, " is not known"),
                                   "",
-                                  control::Command({"mirror", "start", volume, "--from", "PATH"})});
+                                  process::Command({"mirror", "start", volume, "--from", "PATH"})});
     }
     if (!spec.ok()) return spec.status();
     source = launcher::JobCluster::Open(spec->mirror()->peers.front(), session.LauncherOptions());
@@ -43,9 +43,9 @@ absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
   }
   auto region = Region::Of(std::move(source));
   if (!region.ok() || region->site->cluster().id() != local.site->cluster().id()) return region;
-  return control::WrongUsage({"--from names this cluster, or a copy of its directory",
+  return process::WrongUsage({"--from names this cluster, or a copy of its directory",
                               "a mirror is in another cluster",
-                              control::Command({"clone", volume, "NEW"})});
+                              process::Command({"clone", volume, "NEW"})});
 }
 
 // Refuses to choose between two primaries. While they are paired, a promotion has made that choice.
@@ -56,9 +56,9 @@ absl::Status CheckNoOtherPrimary(const Region& local, const Region& source,
   if (!ours.ok()) return absl::IsNotFound(ours.status()) ? absl::OkStatus() : ours.status();
   const std::string what = absl::StrCat("volume ", volume, " cannot follow ", source.label());
   if (mirror::IsSuperseded(theirs, *ours) && ours->replication.is_primary()) {
-    return control::Refused({what, "this cluster's was promoted, and is the newest primary",
+    return process::Refused({what, "this cluster's was promoted, and is the newest primary",
                              "if that was a drill, discard it and start again: " +
-                                 control::Command({"volume", "drop", volume})});
+                                 process::Command({"volume", "drop", volume})});
   }
   if (!mirror::IsSuperseded(*ours, theirs)) return absl::OkStatus();
   const auto peers = local.Peers(*ours);
@@ -66,7 +66,7 @@ absl::Status CheckNoOtherPrimary(const Region& local, const Region& source,
   if (peers.ok() && std::ranges::any_of(peers->peers, is_source)) return absl::OkStatus();
   RETURN_IF_ERROR(control::RefuseIfProtected(local.jobs.cluster(), volume));
   if (arguments.force) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {what,
        absl::StrCat(
            "it is a primary, and this would stop its server and replace its data with that "
@@ -83,13 +83,13 @@ absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Regi
     return started.status();
   });
   if (status.ok()) return started;
-  const control::Story story{
+  const process::Story story{
       absl::StrCat("volume ", volume, " cannot follow ", source.label()), ReasonOf(status),
       absl::IsAlreadyExists(status)
-          ? "if you do not need it: " + control::Command({"volume", "drop", volume})
-          : control::Command({"status"})};
+          ? "if you do not need it: " + process::Command({"volume", "drop", volume})
+          : process::Command({"status"})};
   const bool is_refusal = absl::IsAlreadyExists(status) || absl::IsFailedPrecondition(status);
-  return is_refusal ? control::Refused(story) : control::Failed(status.code(), story);
+  return is_refusal ? process::Refused(story) : process::Failed(status.code(), story);
 }
 
 // A former primary's server is fenced already. Its settings belong to the data that was cloned.
@@ -119,10 +119,10 @@ absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Regio
     const std::string& trouble = report.error.empty() ? report.waiting_for : report.error;
     if (report.copy || trouble.empty()) worked = Clock::now();
     if (Clock::now() - worked > kMayFailFor) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kUnavailable,
           {absl::StrCat("the mirror of ", primary.name, " makes no progress, and keeps trying"),
-           ReasonOf(absl::UnavailableError(trouble)), control::Command({"doctor"})});
+           ReasonOf(absl::UnavailableError(trouble)), process::Command({"doctor"})});
     }
     if (const auto& copy = report.copy) {
       progress.SetShare(copy->done_bytes, copy->total_bytes, copy->done_bytes / primary.page_size);
@@ -133,7 +133,7 @@ absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Regio
   };
   return local.jobs.Await(MirrorJob(primary.name),
                           {"the mirror to catch up", std::chrono::hours(24 * 30),
-                           control::Command({"status"}), Interrupted},
+                           process::Command({"status"}), Interrupted},
                           is_done);
 }
 
@@ -141,7 +141,7 @@ void ShowMirror(const Session& session, const std::string& volume, const std::st
                 const std::optional<control::JobReport>& report, bool has_copied) {
   if (!report) {
     return session.Say(absl::StrCat(volume, " is being copied from ", source,
-                                    ".  Next: ", control::Command({"status"})));
+                                    ".  Next: ", process::Command({"status"})));
   }
   const auto lag_us = static_cast<uint64_t>(report->lag().value_or(Duration()).micros());
   if (session.json) {
@@ -169,9 +169,9 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
   if (!source.ok()) return source.status();
   const auto server = control::ServerRegister(source->jobs.cluster(), volume).Read();
   if (server.ok() && server->shard.exists()) {
-    return control::Refused({"volume " + volume + " is a shard",
+    return process::Refused({"volume " + volume + " is a shard",
                              "a Redis Cluster cannot be mirrored",
-                             control::Command({"backup", "start", server->shard.group, "URL"})});
+                             process::Command({"backup", "start", server->shard.group, "URL"})});
   }
   const auto primary = source->Inspect(volume);
   if (!primary.ok()) return primary.status();

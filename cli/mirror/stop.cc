@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mirror/commands.h"
 #include "cli/mirror/region.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {

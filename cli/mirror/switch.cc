@@ -13,8 +13,8 @@
 #include "cli/mirror/unseen_backtrack.h"
 #include "cli/report.h"
 #include "cli/target.h"
-#include "control/base/micros_since.h"
 #include "control/volume_role.h"
+#include "process/micros_since.h"
 #include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
@@ -52,8 +52,8 @@ class SwitchRun {
     const auto theirs = old_.Inspect(volume_);
     if (!theirs.ok()) return theirs.status();
     if (const auto step = mirror::NextSwitchStep(ours, *theirs); !step.ok()) {
-      return control::Refused({absl::StrCat("cannot switch from ", old_.label()),
-                               ReasonOf(step.status()), control::Command({"status"})});
+      return process::Refused({absl::StrCat("cannot switch from ", old_.label()),
+                               ReasonOf(step.status()), process::Command({"status"})});
     }
     SetInterruptMessage(theirs->replication.is_primary());
     absl::Status status = local_.jobs.EnsureRunning(MirrorJob(volume_));
@@ -87,8 +87,8 @@ class SwitchRun {
       if (!std::exchange(has_said, true)) session_.Say("waiting for the mirror to catch up");
       return false;
     };
-    const control::Wait wait{"a lag under 1 s", control::Millis(timeout_.millis()),
-                             control::Command({"doctor"}), Interrupted};
+    const process::Wait wait{"a lag under 1 s", process::Millis(timeout_.millis()),
+                             process::Command({"doctor"}), Interrupted};
     absl::Status status = local_.jobs.Await(MirrorJob(volume_), wait, is_close).status();
     stopped_at_ = std::chrono::steady_clock::now();
     if (status.ok() && !Interrupted()) status = server_.Stop();
@@ -109,28 +109,28 @@ class SwitchRun {
           absl::StrCat("interrupted; ", old_.label(), " is still the primary"));
     }
     const auto theirs = old_.Inspect(volume_);
-    control::Story story{"", ReasonOf(failure), Again()};
+    process::Story story{"", ReasonOf(failure), Again()};
     if (theirs.ok() && !theirs->replication.is_primary()) {
       story.what =
           absl::StrCat("the switch is unfinished, and volume ", volume_, " has no primary");
-      return control::Failed(failure.code(), story);
+      return process::Failed(failure.code(), story);
     }
     ResumeServer();
     if (!theirs.ok()) {
       story.what = absl::StrCat("the switch failed, and whether ", old_.label(),
                                 " is still the primary is unknown");
       absl::StrAppend(&story.next,
-                      "; if it is lost: ", control::Command({"mirror", "promote", volume_}));
-      return control::Failed(failure.code(), story);
+                      "; if it is lost: ", process::Command({"mirror", "promote", volume_}));
+      return process::Failed(failure.code(), story);
     }
     story.what = absl::StrCat("the switch failed, and ", old_.label(), " is still the primary");
-    if (std::string next = control::StoryOf(failure).next; !next.empty())
+    if (std::string next = process::StoryOf(failure).next; !next.empty())
       story.next = std::move(next);
-    const bool is_refusal = control::ExitCodeOf(failure) == control::ExitCode::kRefused;
-    return is_refusal ? control::Refused(story) : control::Failed(failure.code(), story);
+    const bool is_refusal = process::ExitCodeOf(failure) == process::ExitCode::kRefused;
+    return is_refusal ? process::Refused(story) : process::Failed(failure.code(), story);
   }
 
-  std::string Again() const { return control::Command({"mirror", "switch", volume_}); }
+  std::string Again() const { return process::Command({"mirror", "switch", volume_}); }
 
   const Session& session_;
   const Region& local_;
@@ -152,16 +152,16 @@ absl::StatusOr<Region> OpenOldPrimary(const Session& session, const Region& loca
   const auto spec = local.Peers(ours);
   if (!spec.ok()) return spec.status();
   if (spec->peers.empty()) {
-    return control::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
-                             control::Command({"mirror", "start", volume, "--from", "PATH"})});
+    return process::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
+                             process::Command({"mirror", "start", volume, "--from", "PATH"})});
   }
   const control::Peer& peer = spec->peers.front();
   auto old = Region::Of(launcher::JobCluster::Open(peer, session.LauncherOptions()));
   if (old.ok()) return old;
-  return control::Failed(old.status().code(),
+  return process::Failed(old.status().code(),
                          {absl::StrCat("a switch needs ", peer.label, ", which is unreachable"),
                           ReasonOf(old.status()),
-                          "if it is lost: " + control::Command({"mirror", "promote", volume})});
+                          "if it is lost: " + process::Command({"mirror", "promote", volume})});
 }
 
 }  // namespace
@@ -180,15 +180,15 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
   std::string outcome = local->label() + " is the primary already";
   auto stopped_at = std::chrono::steady_clock::now();
   if (ours->replication.is_default()) {
-    return control::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
+    return process::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
                              "run the switch in the mirror's cluster"});
   }
   if (ours->replication.is_primary()) {
     // On a primary it only confirms the role, which an interrupted switch may have left undecided.
     const absl::Status confirmed = mirror::Switch(*local->site, *local->site, volume, {});
     if (!confirmed.ok()) {
-      return control::Failed(confirmed.code(), {"the switch is unfinished", ReasonOf(confirmed),
-                                                control::Command({"mirror", "switch", volume})});
+      return process::Failed(confirmed.code(), {"the switch is unfinished", ReasonOf(confirmed),
+                                                process::Command({"mirror", "switch", volume})});
     }
   } else {
     const auto old = OpenOldPrimary(session, *local, *ours);
@@ -203,7 +203,7 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
   }
   const auto server = StartPrimaryServer(*launcher, arguments, local->label());
   if (!server.ok()) return server.status();
-  const uint64_t took_us = control::MicrosSince(stopped_at);
+  const uint64_t took_us = process::MicrosSince(stopped_at);
   const bool has_switched = !ours->replication.is_primary();
   if (session.json) {
     session.Print({{"volume", volume}, {"switched", has_switched}, {"took_us", took_us}});

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/target.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -11,7 +11,7 @@ absl::StatusOr<int64_t> ParsePeriodFlag(const std::string& flag, const std::stri
   constexpr int64_t kLongestMs = int64_t{8760} * 3'600'000;
   auto ms = ParseWindow(text);
   if (!ms.ok() || (*ms >= 1'000 && *ms <= kLongestMs)) return ms;
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat(flag, " cannot be ", text), "it must be between 1s and 8760h",
        flag == "--pause-after" ? "--pause-after 5m, or never" : flag + " 30s"});
 }

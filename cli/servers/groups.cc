@@ -22,7 +22,7 @@ namespace {
 using control::ShardSpec;
 
 absl::Status RefuseEndpointOfShards() {
-  return control::WrongUsage(
+  return process::WrongUsage(
       {"shards cannot pause, expire or have replicas",
        "nothing would wake a paused shard, and each restarts on its own volume",
        "omit that option"});
@@ -46,7 +46,7 @@ absl::Status CheckExistingGroup(const launcher::Launcher& launcher, const ShardS
   ASSIGN_OR_RETURN(const auto origin, control::FindVolume(launcher.cluster(), parent.VolumeOf(1)));
   if (clone.count == parent.count && first.policy.parent == origin.name)
     return launcher::CheckIsCloneOf(launcher, first, origin, flags.reset);
-  return control::Refused(
+  return process::Refused(
       {clone.group + " is not a clone of " + parent.group, "", "choose another name"});
 }
 
@@ -83,14 +83,14 @@ absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher
   if (request.endpoint.replicas > 0 || request.endpoint.pause_after_ms > 0)
     return RefuseEndpointOfShards();
   if (request.port > UINT16_MAX - control::kMaxShards)
-    return control::WrongUsage({"--port is too high", "the other shards get the next ports", ""});
+    return process::WrongUsage({"--port is too high", "the other shards get the next ports", ""});
   ASSIGN_OR_RETURN(auto group, launcher::FindGroup(launcher, request.volume));
   if (!group) {
     if (count == 0) return launcher::UnknownVolume(request.volume);
     ASSIGN_OR_RETURN(group, launcher::PlanGroup(launcher, request.volume, count));
     RETURN_IF_ERROR(launcher::CreateGroup(launcher, *group));
   } else if (count != 0 && count != group->count) {
-    return control::Refused({absl::StrCat(group->group, " has ", group->count, " shards"),
+    return process::Refused({absl::StrCat(group->group, " has ", group->count, " shards"),
                              "their number cannot change", "omit --shards"});
   }
   ASSIGN_OR_RETURN(const auto shards, launcher::ServeGroup(launcher, *group, request));
@@ -128,16 +128,16 @@ absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
       ASSIGN_OR_RETURN(at, ParseTargetAt(view, text, target.typed_us));
     }
     if (at->has_lsn() != is_list) {
-      return control::WrongUsage(
+      return process::WrongUsage(
           {absl::StrCat(group.group, " has ", group.count, " shards, each with its own LSNs"), "",
            "give a time, or one LSN for each, separated by slashes"});
     }
     if (const absl::Status possible = CheckTarget(view, *at, text, PastOf::kBranches);
         !possible.ok()) {
-      return control::Failed(
+      return process::Failed(
           possible.code(),
           {absl::StrCat("shard ", group.VolumeOf(index), " has no state at ", text),
-           std::string(possible.message()), control::Command({"history", group.VolumeOf(index)})});
+           std::string(possible.message()), process::Command({"history", group.VolumeOf(index)})});
     }
     found.push_back(at->lsn());
     if (is_list) continue;
@@ -174,12 +174,12 @@ absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launc
   ASSIGN_OR_RETURN(const launcher::Lsns undo, launcher::BacktrackGroup(launcher, group, lsns));
   if (!resumes) {  // otherwise some are those of the first attempt's result
     session.Say("Undo:  " +
-                control::Command({"backtrack", group.group, "--to", absl::StrJoin(undo, "/")}));
+                process::Command({"backtrack", group.group, "--to", absl::StrJoin(undo, "/")}));
     if (session.json) session.Add("undo", absl::StrJoin(undo, "/"));
   }
   if (restarts) RETURN_IF_ERROR(StartGroup(session, launcher, group.group));
   watch.ReportBacktrack(session);
-  if (!restarts) session.Say("Next:  " + control::Command({"redis", group.group}));
+  if (!restarts) session.Say("Next:  " + process::Command({"redis", group.group}));
   return absl::OkStatus();
 }
 
@@ -187,7 +187,7 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
                            const BranchFlags& flags, const GroupTarget& target) {
   if (flags.endpoint.any() || !flags.expire.empty()) return RefuseEndpointOfShards();
   if (!flags.init_sql.empty())
-    return control::WrongUsage({"Redis runs no SQL", "", "omit --init-sql"});
+    return process::WrongUsage({"Redis runs no SQL", "", "omit --init-sql"});
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(const auto parent, launcher::FindGroup(launcher, names.volume()));
   ASSIGN_OR_RETURN(const auto existing, launcher::FindGroup(launcher, names.name()));
@@ -231,7 +231,7 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
   }
   if (serves) RETURN_IF_ERROR(StartGroup(session, launcher, clone.group));
   if (existing && flags.reset) watch.ReportReset(session);
-  if (!serves) session.Say("Next:  " + control::Command({"redis", clone.group}));
+  if (!serves) session.Say("Next:  " + process::Command({"redis", clone.group}));
   return absl::OkStatus();
 }
 

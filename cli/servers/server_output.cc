@@ -35,9 +35,9 @@ void PrintLocalServer(const launcher::RunningServer& server) {
             << (server.spec.options.empty()
                     ? access
                     : "It runs with your options, which are saved for later starts.")
-            << "  Backtrack:  " << control::Command({"backtrack", volume, "--to", "-30s"})
+            << "  Backtrack:  " << process::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "
-            << control::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
+            << process::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ void PrintRunningServer(const Session& session, const launcher::RunningServer& s
   }
   if (server.spec.use_reserve) {
     session.Say("It may use the disk reserve. After deleting data, run: " +
-                control::Command({server.spec.engine, server.volume}));
+                process::Command({server.spec.engine, server.volume}));
   }
 }
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "control/base/paste.h"
 #include "launcher/servers/options/server_facts.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 #include "servers/engines/saved_options.h"
 #include "servers/engines/secret_store.h"
@@ -28,7 +28,7 @@ absl::Status ShowServer(const Session& session, const launcher::Launcher& launch
     const bool is_hidden =
         launcher::ConcealedOptionName(option.words.front()) || MayContainPassword(option);
     std::string line = " ";
-    for (const std::string& word : option.words) absl::StrAppend(&line, " ", control::Quoted(word));
+    for (const std::string& word : option.words) absl::StrAppend(&line, " ", process::Quoted(word));
     session.Say(is_hidden ? "  " + option.name + " (hidden: it may contain a password)" : line);
     options.push_back({{"name", option.name}, {"words", is_hidden ? Json() : Json(option.words)}});
   }

@@ -14,14 +14,14 @@
 #include "cli/sqlite/read_lease.h"
 #include "compute/sqlite/database_file.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/volume_view.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 // A reader of its own: it needs the storage nodes only, and disturbs no writer.
 struct PastFile {
@@ -59,7 +59,7 @@ bool AnswerOne(compute::DatabaseFile& file) {
   if (!read.ok()) {
     const absl::Status said = Failed(
         read.status().code(), {"the database cannot be read any more",
-                               std::string(read.status().message()), control::Command({"status"})});
+                               std::string(read.status().message()), process::Command({"status"})});
     std::cerr << "hexad: " << said.message() << std::endl;
   }
   const Answer head{read.ok() ? *read : kUnreadable};
@@ -77,13 +77,13 @@ absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::strin
   if (at.empty()) return view->ConfirmNewest();
   const auto read_point = ReadPointOf(*view, at);
   if (read_point.ok()) return Lsn(*read_point);
-  if (control::ExitCodeOf(read_point.status()) == control::ExitCode::kUsage) {
+  if (process::ExitCodeOf(read_point.status()) == process::ExitCode::kUsage) {
     return read_point.status();
   }
   return Failed(
       read_point.status().code(),
       {absl::StrCat("volume ", volume, " cannot be read as of ", at),
-       std::string(read_point.status().message()), control::Command({"history", volume})});
+       std::string(read_point.status().message()), process::Command({"history", volume})});
 }
 
 absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, Lsn read_point) {
@@ -94,7 +94,7 @@ absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, 
   if (!size.ok()) {
     return Failed(size.status().code(),
                   {absl::StrCat("volume ", volume, " cannot be read at LSN ", read_point.value()),
-                   std::string(size.status().message()), control::Command({"status"})});
+                   std::string(size.status().message()), process::Command({"status"})});
   }
   if (!SendAll(STDOUT_FILENO, BytesOf(Opened{*size}))) return absl::OkStatus();
   constexpr std::chrono::milliseconds kIdle = ReadLease::kRenewEvery;

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/table.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -54,9 +54,9 @@ std::set<std::string> ClonesOf(const control::SpaceUsage& usage,
 
 std::string RemedyForLog(const control::VolumePicture& volume) {
   if (LaggingNodes(volume).empty()) return "wait: nodes delete coalesced log while space is low";
-  return absl::StrCat("bring these nodes back. If ", control::Command({"upgrade"}),
+  return absl::StrCat("bring these nodes back. If ", process::Command({"upgrade"}),
                       " shows a level below 3, all log is kept for them until ",
-                      control::Command({"upgrade", "--finish"}));
+                      process::Command({"upgrade", "--finish"}));
 }
 
 std::vector<SpaceHolder> HoldersOf(const control::VolumePicture& volume,
@@ -66,10 +66,10 @@ std::vector<SpaceHolder> HoldersOf(const control::VolumePicture& volume,
   SpaceHolder for_clones{
       usage.clone_bytes,
       absl::StrCat("old pages", of, " for clones", HolderList(ClonesOf(usage, cluster))),
-      "drop the clones that you no longer need: " + control::Command({"volume", "drop", "CLONE"})};
+      "drop the clones that you no longer need: " + process::Command({"volume", "drop", "CLONE"})};
   if (usage.dropped) return {std::move(for_clones)};
   const std::string shorten =
-      control::Command({"volume", "retain", volume.name, "--retention", "1s"}) +
+      process::Command({"volume", "retain", volume.name, "--retention", "1s"}) +
       ", which deletes its history";
   return {{usage.live_bytes, "data" + of, "enlarge the disks; or delete data, then " + shorten},
           {usage.history_bytes, "history" + of, shorten},

@@ -14,18 +14,18 @@
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/site_commands.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 struct BacktrackOptions {
   std::string volume;
@@ -42,7 +42,7 @@ nlohmann::ordered_json CommitJson(const v1::Commit& commit) {
 absl::Status CannotGoBack(const BacktrackOptions& options, const absl::Status& why) {
   return Failed(why.code(),
                 {absl::StrCat("cannot backtrack volume ", options.volume, " to ", options.to),
-                 std::string(why.message()), control::Command({"history", options.volume})});
+                 std::string(why.message()), process::Command({"history", options.volume})});
 }
 
 // The branch is returned to; what is visible now is left.
@@ -96,10 +96,10 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
   const std::string lsn = absl::StrCat(before.lsn());
   PrintEffects(session, effects);
   std::cout << "Preview:  "
-            << (server.engine.empty() ? control::Command({"page", options.volume, "0", "--at", lsn})
-                                      : control::Command({"clone", options.volume, "preview",
+            << (server.engine.empty() ? process::Command({"page", options.volume, "0", "--at", lsn})
+                                      : process::Command({"clone", options.volume, "preview",
                                                           "--at", lsn, "--serve"}))
-            << "    Apply:  " << control::Command({"backtrack", options.volume, "--to", lsn})
+            << "    Apply:  " << process::Command({"backtrack", options.volume, "--to", lsn})
             << "\n";
   return absl::OkStatus();
 }
@@ -142,7 +142,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const AccessWatch watch(*launcher, options.volume);
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
-  if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();
+  if (!went.ok() && !process::StoryOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());
   const v1::BacktrackAnswer* const done = &went->volume;
   if (session.json) {
@@ -170,9 +170,9 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   watch.ReportBacktrack(session);
   if (done->newest_left() > 0) {
     std::cout << "Undo:  "
-              << control::Command(
+              << process::Command(
                      {"backtrack", options.volume, "--to", absl::StrCat(done->newest_left())})
-              << "    History:  " << control::Command({"history", options.volume}) << "\n";
+              << "    History:  " << process::Command({"history", options.volume}) << "\n";
   }
   return absl::OkStatus();
 }

@@ -10,7 +10,7 @@
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -41,13 +41,13 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
   const bool usable =  // false for NaN
       flags.seconds / flags.rounds >= kShortestSliceSeconds && flags.seconds <= kLongestCellSeconds;
   if (!usable) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("--seconds ", flags.seconds, " cannot be combined with --rounds ",
                       flags.rounds),
          absl::StrCat("each configuration needs at least ", kShortestSliceSeconds,
                       " s per round and at most ", kLongestCellSeconds, " s in total"),
          "for a short sweep: " +
-             control::Command({"bench", "sweep", "--seconds", "0.1", "--rounds", "1"})});
+             process::Command({"bench", "sweep", "--seconds", "0.1", "--rounds", "1"})});
   }
   return sweep::SweepOptions{
       .cell = Duration::Micros(absl::ToInt64Microseconds(absl::Seconds(flags.seconds))),

@@ -21,7 +21,6 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
 #include "launcher/dynamodb/serve_tables.h"
@@ -33,12 +32,13 @@
 #include "launcher/servers/site_commands.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 struct CloneOptions {
   std::string volume;
@@ -49,10 +49,10 @@ struct CloneOptions {
 };
 
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
-  if (!control::StoryOf(why).next.empty()) return why;
+  if (!process::StoryOf(why).next.empty()) return why;
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
-                               ? control::Command({"volume", "list"})
-                               : control::Command({"history", options.volume});
+                               ? process::Command({"volume", "list"})
+                               : process::Command({"history", options.volume});
   return Failed(why.code(), {absl::StrCat("cannot clone volume ", options.volume),
                              std::string(why.message()), next});
 }
@@ -82,14 +82,14 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
     const auto server = launcher::FindServerSpec(launcher, options.volume);
     std::cout << "Next:  "
-              << (!server.ok() ? control::Command({"mount", options.name, "FOLDER"})
-                               : control::Command({server->engine, options.name}))
+              << (!server.ok() ? process::Command({"mount", options.name, "FOLDER"})
+                               : process::Command({server->engine, options.name}))
               << "\n";
     return;
   }
   if (!made.has_volume()) {
     std::cout << "the compute is not running; start it to write to the clone:  "
-              << control::Command({"up"}) << "\n";
+              << process::Command({"up"}) << "\n";
     return;
   }
   std::cout << "writer: compute at " << control::AdminClient(launcher.cluster()).Writer().address
@@ -226,13 +226,13 @@ absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOption
   if (parent.ok()) return launcher::CheckEndpointSupported(parent->engine, endpoint);
   if (!absl::IsNotFound(parent.status())) return parent.status();
   if (launcher::HoldsTables(launcher, options.volume)) {
-    return control::WrongUsage({"volume " + options.volume + " holds DynamoDB tables",
+    return process::WrongUsage({"volume " + options.volume + " holds DynamoDB tables",
                                 "its clones are served at once, under their names",
                                 "omit --serve, --expire and the options of servers"});
   }
-  return control::WrongUsage({"there is no database server on a volume " + options.volume,
+  return process::WrongUsage({"there is no database server on a volume " + options.volume,
                               "--serve starts one like the parent's",
-                              control::Command({"status"})});
+                              process::Command({"status"})});
 }
 
 absl::Status RunClone(const Session& session, CloneOptions options) {

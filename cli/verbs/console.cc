@@ -37,8 +37,8 @@ absl::Status CheckExists(launcher::Launcher& launcher, const std::string& volume
   const bool found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name) !=
                      cluster.volumes.end();
   if (found || !control::CheckVolumesKnown(cluster).ok()) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", volume),
-                                                       "", control::Command({"volume", "list"})});
+  return process::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", volume),
+                                                       "", process::Command({"volume", "list"})});
 }
 
 // Each cluster has a few ports for its consoles.

@@ -21,9 +21,9 @@ CostInShort InShort(const launcher::LinkPlan& plan);
 nlohmann::ordered_json ToJson(const CostInShort& cost);
 
 // How long a guard waits for copies to catch up. A dry run predicts the real one, but stays quick.
-inline control::Millis CatchUpTimeout(const auto& flags) {
-  if (flags.force) return control::Millis(0);
-  return flags.dry_run ? control::Millis(1'500) : control::kCatchUpTimeout;
+inline process::Millis CatchUpTimeout(const auto& flags) {
+  if (flags.force) return process::Millis(0);
+  return flags.dry_run ? process::Millis(1'500) : control::kCatchUpTimeout;
 }
 
 void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& remarks);

@@ -7,7 +7,7 @@
 #include "cli/demo/tour.h"
 #include "cli/interrupt.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,10 +28,10 @@ absl::Status RunDemo(const Session& session) {
   const absl::Status toured = RunTour(options);
   if (session.json) session.Print({{"ok", toured.ok()}, {"steps", steps}});
   if (!toured.ok()) return toured;
-  session.Say("\nThe cluster is still up.  Try:  " + control::Command({"status"}) + "    " +
-              control::Command({"kill", "az:c", "--dry-run"}) + "    " +
-              control::Command({"bench", "write", "--seconds", "5"}) + "    " +
-              control::Command({"down", "--wipe"}));
+  session.Say("\nThe cluster is still up.  Try:  " + process::Command({"status"}) + "    " +
+              process::Command({"kill", "az:c", "--dry-run"}) + "    " +
+              process::Command({"bench", "write", "--seconds", "5"}) + "    " +
+              process::Command({"down", "--wipe"}));
   return absl::OkStatus();
 }
 

@@ -13,8 +13,8 @@
 #include "cli/hosts/doctor_hosts.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/servers/diagnosis.h"
+#include "process/messages/explain.h"
 #include "process/value_syntax.h"
 
 namespace hexad::cli {
@@ -30,7 +30,7 @@ void PrintFindings(const Findings& findings, bool colour) {
   if (!findings.empty()) return;
   std::cout << "no problems found\n"
             << "stored pages were not read: nodes scrub them periodically. To check them now: "
-            << control::Command({"verify", "VOLUME"}) << "\n";
+            << process::Command({"verify", "VOLUME"}) << "\n";
 }
 
 absl::Status RunDoctor(const Session& session, const std::vector<std::string>& accept) {
@@ -38,7 +38,7 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   if (!launcher.ok()) return launcher.status();
   const bool on_hosts = launcher->record().on_hosts();
   if (on_hosts && !accept.empty()) {
-    return control::Refused(
+    return process::Refused(
         {"--accept cannot read a data directory on another host", "",
          "there: runuser -u hexad -- hexad-storage-node --give-back /var/lib/hexad/NODE && "
          "systemctl start hexad-node@NODE"});
@@ -46,10 +46,10 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
   Findings findings = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
   const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
-  for (const control::Story& problem : servers.problems) {
+  for (const process::Story& problem : servers.problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
-  for (const control::Story& note : servers.notes) {
+  for (const process::Story& note : servers.notes) {
     findings.push_back({Severity::kNote, note.what, note.why, note.next});
   }
   if (session.json) {
@@ -66,7 +66,7 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   }
   const auto problems = std::ranges::count(findings, Severity::kProblem, &Finding::severity);
   if (problems == 0) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {Count(static_cast<uint64_t>(problems), "problem") + " found", "", ""});
 }
 

@@ -12,12 +12,12 @@
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -155,12 +155,12 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
     if (absl::Status wiped = launcher->dir().Wipe(); !wiped.ok()) return wiped;
     session.Say(absl::StrCat(session.dir, " wiped: data, logs and ports are gone"));
   } else if (!allowed.ok()) {
-    session.Say("data and ports are kept.  To start it again: " + control::Command({"up"}));
+    session.Say("data and ports are kept.  To start it again: " + process::Command({"up"}));
   } else if (running == 0) {
     session.Say("nothing was running");
   } else {
-    session.Say(absl::StrCat("data and ports are kept.  Next: ", control::Command({"up"}), ", or ",
-                             control::Command({"down", "--wipe"})));
+    session.Say(absl::StrCat("data and ports are kept.  Next: ", process::Command({"up"}), ", or ",
+                             process::Command({"down", "--wipe"})));
   }
   if (session.json) session.Print({{"stopped", running}, {"wiped", wipe}});
   return allowed;

@@ -74,8 +74,8 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
     if (group) RETURN_IF_ERROR(launcher::CheckGroupComplete(*group));
   }
   if (absl::IsNotFound(spec.status())) {
-    return control::WrongUsage(
-        {"there is no process or server " + volume, "", control::Command({"status"})});
+    return process::WrongUsage(
+        {"there is no process or server " + volume, "", process::Command({"status"})});
   }
   RETURN_IF_ERROR(spec.status());
   const nlohmann::ordered_json json{
@@ -123,7 +123,7 @@ absl::Status RunReplicaFault(const Session& session, launcher::Launcher& launche
 absl::Status CheckCanEnd(const launcher::ClusterDir& dir, Action action,
                          const std::string& target) {
   if (launcher::FindReplica(dir, target)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--for does not apply to the replica of a database server", "",
          "leave it out; a killed replica restarts by itself, and a paused one with resume"});
   }
@@ -131,11 +131,11 @@ absl::Status CheckCanEnd(const launcher::ClusterDir& dir, Action action,
        launcher::ResolveTarget(dir, target).value_or(launcher::ProcessNames())) {
     const bool is_mount = std::ranges::count(launcher::MountNames(dir), name) != 0;
     if (action != Action::kKill || (!is_mount && name != launcher::kBench)) continue;
-    return control::WrongUsage({"--for does not apply to killing " + name,
+    return process::WrongUsage({"--for does not apply to killing " + name,
                                 launcher::HasServer(dir, name)
                                     ? "its supervisor restarts it at once"
                                     : "only its own command starts it",
-                                control::Command({"pause", name, "--for", "10s"})});
+                                process::Command({"pause", name, "--for", "10s"})});
   }
   return absl::OkStatus();
 }

@@ -13,16 +13,16 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 nlohmann::ordered_json TimeJson(int64_t time_us) {
   if (time_us == 0) return nullptr;
@@ -92,7 +92,7 @@ void PrintBranches(const std::vector<HiddenBranch>& branches, const std::string&
                 << " of commits hidden";
     }
     std::cout << "\n    Return:  "
-              << control::Command({"backtrack", volume, "--to", absl::StrCat(branch.last_lsn)})
+              << process::Command({"backtrack", volume, "--to", absl::StrCat(branch.last_lsn)})
               << "\n";
   }
 }

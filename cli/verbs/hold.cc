@@ -6,7 +6,7 @@
 #include "cli/target.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -21,12 +21,12 @@ struct HoldOptions {
 // 0 ends a hold.
 absl::StatusOr<int64_t> HoldMillis(const HoldOptions& options) {
   if (options.cancel) return 0;
-  const std::string example = control::Command({"hold", options.node, "--for", "1h"});
+  const std::string example = process::Command({"hold", options.node, "--for", "1h"});
   if (options.length.empty())
-    return control::WrongUsage({"hold needs --for or --cancel", "", example});
+    return process::WrongUsage({"hold needs --for or --cancel", "", example});
   auto ms = ParseWindow(options.length);
   if (!ms.ok() || (*ms > 0 && *ms <= control::kLongestHold.millis())) return ms;
-  return control::WrongUsage({absl::StrCat("a hold cannot last ", options.length),
+  return process::WrongUsage({absl::StrCat("a hold cannot last ", options.length),
                               "the limit is 24h, so that a forgotten hold expires", example});
 }
 
@@ -44,9 +44,9 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   if (options.cancel && now->health.nodes.at(NodeId(node)).held <= Duration()) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("nothing to cancel: ", node, " is not held"), "",
-                            control::Command({"status"})});
+                            process::Command({"status"})});
   }
   const CommitTime until(options.cancel ? 0 : now->view.time.value() + *ms * 1'000);
   if (!options.dry_run) {
@@ -61,7 +61,7 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
     json["held_until"] = TimeText(until.value());
     session.Say(absl::StrCat(node, is, " held until ", TimeText(until.value()),
                              ": while it is down, its PGs stay one copy short"));
-    session.Say("Cancel:  " + control::Command({"hold", node, "--cancel"}));
+    session.Say("Cancel:  " + process::Command({"hold", node, "--cancel"}));
   }
   if (session.json) session.Print(json);
   return absl::OkStatus();

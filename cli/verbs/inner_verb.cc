@@ -6,8 +6,8 @@
 #include "cli/hosts/subcommands.h"
 #include "cli/session.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "process/command_line.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -16,7 +16,7 @@ absl::Status Parse(CLI::App& app, std::vector<std::string> words) {
   try {
     process::ParseCommandLine(app, std::move(words));
   } catch (const CLI::ParseError& error) {
-    return control::WrongUsage({error.what(), "", ""});
+    return process::WrongUsage({error.what(), "", ""});
   }
   return absl::OkStatus();
 }
@@ -39,7 +39,7 @@ console::VerbEnd RunInnerVerb(const std::string& dir, const std::vector<std::str
   try {
     end.status = session.run();
   } catch (const std::exception& error) {
-    end.status = control::Failed(absl::StatusCode::kInternal,
+    end.status = process::Failed(absl::StatusCode::kInternal,
                                  {"the command failed unexpectedly", error.what(), ""});
   }
   end.printed = session.Take();

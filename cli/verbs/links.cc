@@ -13,8 +13,8 @@
 #include "cli/target.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/link_plan.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "process/value_syntax.h"
 
@@ -42,7 +42,7 @@ absl::StatusOr<std::optional<uint64_t>> BandwidthOption(const std::string& text)
   if (text.empty()) return std::nullopt;
   const auto rate = process::ParseByteRate(text);
   if (rate && (*rate == 0 || (*rate >= 1'000 && *rate <= 1'000'000'000'000))) return rate;
-  return control::WrongUsage({"--bandwidth cannot be '" + text + "'",
+  return process::WrongUsage({"--bandwidth cannot be '" + text + "'",
                               "it must be from 1kB/s to 1TB/s, or 0 for no limit",
                               "--bandwidth 1MB/s"});
 }
@@ -92,7 +92,7 @@ absl::Status RunPlan(const Session& session, const Planner& planner, const Conse
   if (!session.hear) {
     session.Say(absl::StrCat(
         length ? "it ends in " + DurationText(*length) + ", or with:  " : "end it with:  ",
-        control::Command({"heal"})));
+        process::Command({"heal"})));
   }
   if (session.json) session.Print(PlanJson(*plan, false));
   return absl::OkStatus();

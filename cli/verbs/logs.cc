@@ -14,10 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/replicas/replica_files.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -104,9 +104,9 @@ absl::Status RunLogs(const Session& session, const std::string& target, bool fol
     if (last) tails.back().SkipToLast(*last);
   }
   if (tails.empty()) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kNotFound,
-        {absl::StrCat(target, " has written no log yet"), "", control::Command({"up"})});
+        {absl::StrCat(target, " has written no log yet"), "", process::Command({"up"})});
   }
   if (follow) return Follow(session, tails);
   ShowAll(session, tails);

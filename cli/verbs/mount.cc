@@ -8,17 +8,17 @@
 #include "cli/mount_target.h"
 #include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/machine/failed_mounts.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "process/cache_flags.h"
+#include "process/messages/explain.h"
 #include "process/mount_table.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 struct MountOptions {
   std::string volume;
@@ -51,7 +51,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   }
   std::cout << "volume " << mounted->name << " is mounted at " << mounted->folder
             << (spec->at ? ", read-only" : "") << " (pid " << mounted->process.pid
-            << ").  Next: " << control::Command({"umount", mounted->name}) << std::endl;
+            << ").  Next: " << process::Command({"umount", mounted->name}) << std::endl;
   return absl::OkStatus();
 }
 
@@ -68,7 +68,7 @@ absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& 
         absl::StatusCode::kDataLoss,
         {absl::StrCat(failed.folder,
                       " is unmounted, but its mount had failed, and unsynced writes may be lost"),
-         failed.reason, control::Command({"logs", failed.volume})});
+         failed.reason, process::Command({"logs", failed.volume})});
   }
   const auto top = process::MountTable::Of().At(folder);
   if (top.has_value() && top->is_hexad() && process::HasFailed(folder)) {
@@ -76,7 +76,7 @@ absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& 
   }
   return Failed(absl::StatusCode::kNotFound,
                 {absl::StrCat("nothing is mounted as or at ", name), "",
-                 absl::StrCat("list the mounts: ", control::Command({"status"}))});
+                 absl::StrCat("list the mounts: ", process::Command({"status"}))});
 }
 
 absl::Status RunUmount(const Session& session, const std::string& name) {

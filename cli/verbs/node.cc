@@ -7,8 +7,8 @@
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/repair/added_nodes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -43,7 +43,7 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
   session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node->id, " in AZ ",
                            node->az, " at ", node->address,
                            ".  New PGs and repairs can use it.  To move existing segments there: ",
-                           control::Command({"node", "spread"})));
+                           process::Command({"node", "spread"})));
   return absl::OkStatus();
 }
 

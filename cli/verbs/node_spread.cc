@@ -10,8 +10,8 @@
 #include "cli/table.h"
 #include "cli/verbs/repairs.h"
 #include "compute/repair/core/segment_balance.h"
-#include "control/base/explain.h"
 #include "control/repair/spreading.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -22,7 +22,7 @@ absl::Status RunSpreadCancel(const Session& session, LockedCluster& cluster,
       .what = "spreading",
       .is_ordered = [](const auto& now) { return now.view.spread.has_value(); },
       .if_not_ordered = {"nothing to cancel: spreading is not running", "",
-                         control::Command({"status"})},
+                         process::Command({"status"})},
       .cancel = control::CancelSpreading,
       .done = "no move is running"};
   return RunCancellation(session, cluster, order, flags);
@@ -63,7 +63,7 @@ absl::Status FollowSpreading(const Session& session, control::Repairs& repairs,
   Progress progress("spreading", "segments", session.progress);
   const std::string interrupted =
       "interrupted; spreading continues while a compute runs.  Stop it: " +
-      control::Command({"node", "spread", "--cancel"});
+      process::Command({"node", "spread", "--cancel"});
   const InterruptMessage message(interrupted);
   compute::SpreadStatus last;
   const auto state = control::AwaitSpreading(repairs, [&](const compute::SpreadStatus& status) {
@@ -77,10 +77,10 @@ absl::Status FollowSpreading(const Session& session, control::Repairs& repairs,
   if (!state.ok()) return state.status();
   const compute::SegmentBalance balance(state->view, state->health, plan.nodes);
   if (balance.NextMove().has_value()) {
-    return control::Failed(absl::StatusCode::kAborted,
+    return process::Failed(absl::StatusCode::kAborted,
                            {"spreading ended, and the zones are not even",
                             "another command cancelled it, or a volume has just grown",
-                            control::Command({"node", "spread"})});
+                            process::Command({"node", "spread"})});
   }
   if (session.json) session.Add("finished", true);
   ReportSpreadResult(session, balance.MovesLeft());
@@ -124,7 +124,7 @@ absl::Status RunSpread(const Session& session, const RepairFlags& flags) {
   if (!flags.no_wait) return FollowSpreading(session, *repairs, plan);
   if (session.json) session.Add("finished", false);
   session.Say("spreading continues while a compute runs.  Watch it: " +
-              control::Command({"status", "--watch"}));
+              process::Command({"status", "--watch"}));
   return absl::OkStatus();
 }
 

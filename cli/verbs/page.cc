@@ -14,19 +14,19 @@
 #include "cli/verbs/verbs.h"
 #include "compute/dynamodb/tree/pager.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/volume_policy.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
-constexpr control::Millis kWrite{15'000};
+constexpr process::Millis kWrite{15'000};
 
 struct PageOptions {
   std::string volume;
@@ -72,7 +72,7 @@ absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std:
   if (!first.ok()) return first.status();
   const bool is_sql = first->data().starts_with("SQLite format 3");
   if (!is_sql && !first->data().starts_with(dynamodb::kTablesMagic)) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("volume ", volume,
                     is_sql ? " holds an SQL database" : " holds DynamoDB tables"),
        "writing to one of its pages would corrupt it",
@@ -82,7 +82,7 @@ absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std:
 // The compute has the volume open: it is its writer.
 absl::Status RunWrite(const Session& session, const PageOptions& options) {
   if (!options.at.empty()) {
-    return control::WrongUsage({"the past cannot be written", "", "leave out @" + options.at});
+    return process::WrongUsage({"the past cannot be written", "", "leave out @" + options.at});
   }
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
@@ -125,13 +125,13 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
   auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
   const absl::StatusOr<v1::ReadPagesAnswer> page = Read(*view, options);
-  if (control::ExitCodeOf(page.status()) == control::ExitCode::kUsage) return page.status();
+  if (process::ExitCodeOf(page.status()) == process::ExitCode::kUsage) return page.status();
   if (!page.ok()) {
     return Failed(
         page.status().code(),
         {absl::StrCat("page ", options.page, " of volume ", options.volume, " cannot be read",
                       options.at.empty() ? "" : " at that point"),
-         std::string(page.status().message()), control::Command({"history", options.volume})});
+         std::string(page.status().message()), process::Command({"history", options.volume})});
   }
   if (session.json) {
     session.Print({{"volume", options.volume},

@@ -18,10 +18,10 @@
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/recover_pages.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "control/recovery/plan_json.h"
 #include "launcher/recovery/hosts_guard.h"
 #include "launcher/recovery/local_recovery.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -116,7 +116,7 @@ void PrintRecoveryPlan(const Session& session, const control::Plan& plan, bool o
       << "Computes and mounts stop, the cluster gets a new id, and empty disks are rebuilt.\n";
   if (!NodesThatAre(plan, DiskState::kLost).empty()) {
     std::cout << "The lost nodes' data directories are moved aside and can never rejoin.\n"
-              << "If a lost node can start, do that instead:  " << control::Command({"up"}) << "\n";
+              << "If a lost node can start, do that instead:  " << process::Command({"up"}) << "\n";
   }
 }
 
@@ -153,23 +153,23 @@ absl::Status Confirm(const Session& session, const RecoverOptions& options, cons
   std::vector<std::string> again = {"recover", "--yes"};
   if (options.unsafe) again.emplace_back("--unsafe");
   if (session.json || isatty(STDIN_FILENO) == 0) {
-    return control::Refused({"nothing was changed",
+    return process::Refused({"nothing was changed",
                              absl::StrCat("recovery needs confirmation: ", question),
-                             control::Command(again)});
+                             process::Command(again)});
   }
   std::cout << question << " Type yes: " << std::flush;
   std::string answer;
   if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
-  return control::Refused({"nothing was changed", "the answer was not yes", ""});
+  return process::Refused({"nothing was changed", "the answer was not yes", ""});
 }
 
 absl::Status GetConsent(const Session& session, const RecoverOptions& options,
                         const control::Plan& plan) {
   if (plan.IsUnsafe() && !options.unsafe) {
-    return control::Refused({"acknowledged commits may be lost, so nothing was changed",
+    return process::Refused({"acknowledged commits may be lost, so nothing was changed",
                              "the disks that are left do not prove that they hold every commit",
                              "bring a lost node back, or accept the loss: " +
-                                 control::Command({"recover", "--unsafe"})});
+                                 process::Command({"recover", "--unsafe"})});
   }
   return Confirm(session, options, "Are the missing disks permanently lost?");
 }
@@ -196,9 +196,9 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
     return launcher.StateOf(node.id) == launcher::ProcessState::kUp;
   });
   if (!stored.unfinished && (!runs || record.forming != launcher::Forming::kFormed)) {
-    return control::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
+    return process::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
                              "only running nodes can report what data survives",
-                             control::Command({"up"})});
+                             process::Command({"up"})});
   }
   const control::WriterPositions writers = launcher::AskWriters(launcher);
   auto plan = launcher::PlanRecovery(launcher, writers, stored.unfinished);
@@ -212,7 +212,7 @@ std::string ServeCommand(const launcher::Launcher& launcher) {
   if (const auto pod = launcher.record().deployment.FirstPod())
     return pod->HelmUpgrade("--set recovery=false");
   return (launcher.record().on_hosts() ? "hexad join on each host, then " : "") +
-         control::Command({"up"});
+         process::Command({"up"});
 }
 
 // Starts what the recovery has stopped, or says how.
@@ -231,7 +231,7 @@ absl::Status GetConsentForPages(const Session& session, const RecoverOptions& op
                                 const LostVolumes& lost) {
   if (std::ranges::none_of(lost, [](const auto& volume) { return volume.pages.ok(); }))
     return absl::OkStatus();
-  if (!options.unsafe) return control::Refused(LostPagesStory());
+  if (!options.unsafe) return process::Refused(LostPagesStory());
   return Confirm(session, options,
                  "Store zeros in these pages? If their volume has a writer, all writers stop.");
 }
@@ -241,13 +241,13 @@ absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& opti
   const auto lost = ShowLostPages(session, launcher, launcher::ScanScope::kDamagedVolumes);
   if (!lost.ok()) return lost.status();
   if (lost->empty()) {
-    return control::Refused({"no quorum is lost, so nothing was changed",
+    return process::Refused({"no quorum is lost, so nothing was changed",
                              "an ordinary repair replaces lost disks, and loses nothing",
-                             control::Command({"status"})});
+                             process::Command({"status"})});
   }
   if (options.dry_run) {
     if (session.json) session.Add("dry_run", true);
-    session.Say("To store zeros in lost pages:  " + control::Command({"recover", "--unsafe"}));
+    session.Say("To store zeros in lost pages:  " + process::Command({"recover", "--unsafe"}));
     return absl::OkStatus();
   }
   absl::Status status = GetConsentForPages(session, options, *lost);
@@ -265,7 +265,7 @@ absl::Status RecoverPages(const Session& session, const RecoverOptions& options,
   if (!lost.ok()) return lost.status();
   if (GetConsentForPages(session, options, *lost).ok())
     return ZeroLostPages(session, launcher, *lost);
-  return control::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
+  return process::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
 }
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
@@ -312,8 +312,8 @@ absl::StatusOr<std::optional<control::Plan>> RecoverCluster(const Session& sessi
   if (!now.ok()) return now.status();
   if (now->unfinished != stored->unfinished || launcher.record().cluster != cluster ||
       launcher.record().nodes.size() != nodes) {
-    return control::Refused(
-        {"another command changed the cluster first", "", control::Command({"status"})});
+    return process::Refused(
+        {"another command changed the cluster first", "", process::Command({"status"})});
   }
   absl::StatusOr<control::Plan> plan = choice->plan;
   if (choice->step == RecoveryChoice::Step::kBegin) {
@@ -335,15 +335,15 @@ absl::Status ShowDryRecovery(const Session& session, const RecoverOptions& optio
     return RecoverOnlyPages(session, options, launcher);
   if (choice->step == RecoveryChoice::Step::kFinish && !session.json) {
     session.Say("would finish an earlier recovery: wait for its volumes and write its report");
-    session.Say("Apply:  " + control::Command({"recover"}));
+    session.Say("Apply:  " + process::Command({"recover"}));
     return absl::OkStatus();
   }
   const bool resumes = choice->step != RecoveryChoice::Step::kBegin;
   if (resumes) session.Say("would resume this unfinished recovery:");
   ShowRecoveryPlan(session, launcher, choice->plan, true);
   const bool needs_flag = choice->plan.IsUnsafe() && !resumes;
-  session.Say("Apply:  " + (needs_flag ? control::Command({"recover", "--unsafe"})
-                                       : control::Command({"recover"})));
+  session.Say("Apply:  " + (needs_flag ? process::Command({"recover", "--unsafe"})
+                                       : process::Command({"recover"})));
   return absl::OkStatus();
 }
 
@@ -351,20 +351,20 @@ absl::Status VolumesNotRecovered(const control::Outcome& outcome, const std::str
   std::vector<std::string> names;
   names.reserve(outcome.troubles.size());
   for (const auto& [name, why] : outcome.troubles) names.push_back(name);
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat(names.size() == 1 ? "volume " : "volumes ", absl::StrJoin(names, ", "),
                     " could not be recovered"),
        absl::StrCat(names.front(), ": ", outcome.troubles.begin()->second),
-       absl::StrCat("read ", report, ", and run: ", control::Command({"doctor"}),
-                    outcome.cut_pending ? "; then retry: " + control::Command({"recover"}) : "")});
+       absl::StrCat("read ", report, ", and run: ", process::Command({"doctor"}),
+                    outcome.cut_pending ? "; then retry: " + process::Command({"recover"}) : "")});
 }
 
 absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDryRecovery(session, options, *launcher);
-  const InterruptMessage message("interrupted; to continue: " + control::Command({"recover"}));
+  const InterruptMessage message("interrupted; to continue: " + process::Command({"recover"}));
   auto progress =
       std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
@@ -388,7 +388,7 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   for (const control::PlannedNode& node : plan->nodes) {
     if (!node.vacant) continue;
     session.Say(absl::StrCat(
-        node.node.value(), " cannot start and was left out; see: ", control::Command({"doctor"})));
+        node.node.value(), " cannot start and was left out; see: ", process::Command({"doctor"})));
   }
   absl::Status status = RecoverPages(session, options, *launcher, *plan);
   if (absl::IsCancelled(status)) return status;

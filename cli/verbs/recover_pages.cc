@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -73,9 +73,9 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
                                "; the list is in ", launcher::ZeroedPagesFile(launcher.dir())));
       continue;
     }
-    const control::Story cause = control::StoryOf(zeroed);
-    const std::string retry = "retry: " + control::Command({"recover", "--unsafe"});
-    first_failure.Update(control::Failed(
+    const process::Story cause = process::StoryOf(zeroed);
+    const std::string retry = "retry: " + process::Command({"recover", "--unsafe"});
+    first_failure.Update(process::Failed(
         absl::StatusCode::kDataLoss,
         {absl::StrCat("volume ", volume, pages.ok() ? " is still damaged" : " cannot be checked"),
          cause.what,
@@ -84,9 +84,9 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
   return first_failure;
 }
 
-control::Story LostPagesStory() {
+process::Story LostPagesStory() {
   return {"some pages are damaged on every copy", "reads of them fail; all other pages are served",
-          "restore a backup, or store zeros in them: " + control::Command({"recover", "--unsafe"})};
+          "restore a backup, or store zeros in them: " + process::Command({"recover", "--unsafe"})};
 }
 
 }  // namespace hexad::cli

@@ -19,6 +19,6 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
                            const LostVolumes& volumes);
 
 // For a user who has not passed --unsafe.
-control::Story LostPagesStory();
+process::Story LostPagesStory();
 
 }  // namespace hexad::cli

@@ -8,7 +8,7 @@
 #include "cli/format.h"
 #include "cli/progress.h"
 #include "cli/report.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 
@@ -43,7 +43,7 @@ nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                    {"expected_ms", cost.ExpectedMs(record.fill_rate)}}},
                                  {"refused", nullptr}};
   if (const absl::Status refusal = cost.Check(false); !refusal.ok()) {
-    const control::Story story = control::StoryOf(refusal);
+    const process::Story story = process::StoryOf(refusal);
     json["refused"] = {
         {"what", story.what}, {"why", story.why}, {"can_be_forced", cost.impossible.ok()}};
   }
@@ -85,7 +85,7 @@ absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   if (!order.is_ordered(*now))
-    return control::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
+    return process::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
   if (session.json) session.Add("cancel", true);
   if (flags.dry_run) {
     session.Say(absl::StrCat("would cancel ", order.what, kMovesStay));
@@ -105,12 +105,12 @@ void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
                  const control::RepairCost& cost) {
   if (session.json) session.Add("finished", false);
   if (cost.stuck) {
-    session.Say("the repair is waiting for a quorum.  Details: " + control::Command({"doctor"}));
+    session.Say("the repair is waiting for a quorum.  Details: " + process::Command({"doctor"}));
   } else if (launcher.WriterState() == launcher::ProcessState::kUp) {
     session.Say("the repair continues in the background.  Watch it: " +
-                control::Command({"status", "--watch"}));
+                process::Command({"status", "--watch"}));
   } else {
-    session.Say("the compute is not running: the repair resumes after " + control::Command({"up"}));
+    session.Say("the compute is not running: the repair resumes after " + process::Command({"up"}));
   }
 }
 

@@ -10,8 +10,8 @@
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -51,7 +51,7 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
       .is_ordered = [&](const auto& now) { return control::IsOrdered(now, move); },
       .if_not_ordered = {"nothing to cancel: there is no " + request,
                          "an automatic replacement is cancelled when the node returns",
-                         control::Command({"status"})},
+                         process::Command({"status"})},
       .cancel = [&](control::Repairs& repairs) { return control::CancelMove(repairs, move); },
       .done = move.node + " keeps its other segments"};
   if (launcher::ProcessState::kUp != cluster.launcher->StateOf(move.node)) {
@@ -109,7 +109,7 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
             ? absl::StrCat("the vote of ", move.node, " moves to another node")
             : absl::StrCat(move.node,
                            " keeps its vote, because no other node can take it.  Add one: ",
-                           control::Command({"node", "add", "ID", "--az", node.az.value()})));
+                           process::Command({"node", "add", "ID", "--az", node.az.value()})));
   }
   if (cost.pgs == 0 && !cost.moves_vote && move.kind == Move::Kind::kReplace) {
     if (session.json) session.Add("finished", true);
@@ -136,11 +136,11 @@ nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
     if (WhyRefused(launcher, node.id).empty()) continue;
     const absl::Status ordered = OrderReplacement(launcher, node.id);
     const std::string next =
-        absl::StrCat("verify its data: ", control::Command({"doctor", "--accept", node.id}),
-                     "; or rebuild it: ", control::Command({"wipe", node.id}));
+        absl::StrCat("verify its data: ", process::Command({"doctor", "--accept", node.id}),
+                     "; or rebuild it: ", process::Command({"wipe", node.id}));
     session.Say(absl::StrCat(
         node.id, "'s store has failed permanently, and ",
-        ordered.ok() ? "other nodes take its segments" : control::StoryOf(ordered).what,
+        ordered.ok() ? "other nodes take its segments" : process::StoryOf(ordered).what,
         ".  Next: ", next));
     stopped.push_back({{"node", node.id}, {"replaced", ordered.ok()}, {"next", next}});
   }

@@ -10,19 +10,19 @@
 #include "cli/mount_target.h"
 #include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/users/allowed_users.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "process/users/own_filter.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 constexpr uint32_t kPageSize = 8192;  // what databases write at once
 

@@ -17,7 +17,6 @@
 #include "cli/servers/server_output.h"
 #include "cli/servers/show_server.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "control/servers/candidates.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
@@ -34,6 +33,7 @@
 #include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -67,16 +67,16 @@ absl::Status RunSwitch(const Session& session, const std::string& engine,
                        const ServerOptions& options) {
   if (options.first.starts_with('-') || options.endpoint.any() ||
       options.cache != process::CacheSettings()) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--switch-to changes no settings", "", "give them in another command"});
   }
   const std::string& volume = options.first.empty() ? engine : options.first;
   RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
   if (!launcher.record().on_hosts()) {
-    return control::Refused({"--switch-to needs a cluster on hosts",
+    return process::Refused({"--switch-to needs a cluster on hosts",
                              "a local server keeps its address in every zone",
-                             control::Command({"restart", volume})});
+                             process::Command({"restart", volume})});
   }
   ASSIGN_OR_RETURN(const auto server,
                    launcher::SwitchServerTo(launcher, engine, volume, options.switch_to));
@@ -98,7 +98,7 @@ absl::Status RunMajorUpgrade(const Session& session, launcher::Launcher& launche
                                : ""));
   session.Say(
       "Undo this command, within the retention:  " +
-      control::Command({"backtrack", request.volume, "--to", absl::StrCat(upgraded.undo_lsn)}));
+      process::Command({"backtrack", request.volume, "--to", absl::StrCat(upgraded.undo_lsn)}));
   return absl::OkStatus();
 }
 
@@ -115,9 +115,9 @@ absl::Status CheckIsNoCommand(const launcher::Launcher& launcher, const std::str
       control::VolumeView::Of(launcher.cluster(), volume).ok()) {
     return absl::OkStatus();
   }
-  return control::WrongUsage({absl::StrCat("hexad ", engine, " has no subcommand ", volume),
+  return process::WrongUsage({absl::StrCat("hexad ", engine, " has no subcommand ", volume),
                               "that word would name a new volume",
-                              control::Command(command->second)});
+                              process::Command(command->second)});
 }
 
 absl::Status RunRequest(const Session& session, launcher::Launcher& launcher,
@@ -142,16 +142,16 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
     words.erase(words.begin());
   }
   if (!words.empty() && !words.front().starts_with('-')) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("'", words.front(), "' is not an option of ", engine.title), "",
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   if (options.show &&
       (!words.empty() || options.endpoint.any() || options.cache != process::CacheSettings()))
-    return control::WrongUsage({"--show changes no settings", "", "give them in another command"});
+    return process::WrongUsage({"--show changes no settings", "", "give them in another command"});
   if (options.stop && (options.endpoint.any() || options.cache != process::CacheSettings())) {
-    return control::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
+    return process::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
   }
   const auto change = ParseEndpointFlags(options.endpoint);
   if (!change.ok()) return change.status();
@@ -263,7 +263,7 @@ absl::Status RunLocalSupervisor(const Session& session, const launcher::Supervis
     if (replica == 0) return launcher::Supervise(*launcher, options);
     return launcher::SuperviseReplica(*launcher, {options.volume, replica}, options.detached);
   }
-  return control::Refused({"servers of this cluster run on its hosts", "",
+  return process::Refused({"servers of this cluster run on its hosts", "",
                            control::EnableCandidateCommand("ENGINE", options.volume)});
 }
 

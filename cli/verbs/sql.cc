@@ -21,19 +21,19 @@
 #include "cli/syntax/value_options.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 using Json = nlohmann::ordered_json;
 
 struct SqlOptions {
@@ -74,7 +74,7 @@ absl::Status ConnectionFailed(const PGresult* result) {
   return Failed(
       absl::StatusCode::kUnavailable,
       {"the connection to the SQL endpoint failed; the transaction may or may not have committed",
-       text.substr(0, text.find('\n')), control::Command({"status"})});
+       text.substr(0, text.find('\n')), process::Command({"status"})});
 }
 
 absl::Status Refused(PGresult* result) {
@@ -223,7 +223,7 @@ absl::Status BecomePsql(const std::string& connection, bool script) {
   return Failed(absl::StatusCode::kNotFound,
                 {"psql is not installed", "this subcommand runs psql unless a statement is given",
                  absl::StrCat("apt install postgresql-client, or: ",
-                              control::Command({"sql", "-c", "select 1"}))});
+                              process::Command({"sql", "-c", "select 1"}))});
 }
 
 absl::Status RunSql(const Session& session, SqlOptions options) {
@@ -250,7 +250,7 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
     if (!primary.ok()) return primary;
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat("cannot connect to the SQL endpoint at ", *address),
-                   ErrorOf(connection.get()), control::Command({"status"})});
+                   ErrorOf(connection.get()), process::Command({"status"})});
   }
   Answers answers(session);
   PQsetNoticeReceiver(connection.get(), TakeNotice, &answers);

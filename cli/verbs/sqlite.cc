@@ -10,13 +10,13 @@
 #include "cli/sqlite/file_server.h"
 #include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
+using process::Failed;
 
 struct SqliteOptions {
   std::string volume;
@@ -45,7 +45,7 @@ absl::Status BecomeShell(const std::string& extension, const std::string& databa
   return Failed(absl::StatusCode::kNotFound,
                 {"sqlite3 is not installed", "this subcommand runs the sqlite3 shell",
                  absl::StrCat("apt install sqlite3, or use the SQL endpoint: ",
-                              control::Command({"sql", "--at", "-30s"}))});
+                              process::Command({"sql", "--at", "-30s"}))});
 }
 
 absl::Status RunSqlite(const Session& session, SqliteOptions options) {

@@ -74,12 +74,12 @@ absl::StatusOr<control::Cluster> ClusterToAwait(const Session& session, const St
   }
   auto topology = topology::LoadTopology(flags.topology);
   if (!topology.ok()) {
-    return control::WrongUsage({std::string(topology.status().message()), "",
+    return process::WrongUsage({std::string(topology.status().message()), "",
                                 "pass the cluster file that the nodes run with"});
   }
   if (!flags.tls.empty()) {
     if (const auto own = proto::tls::ReadIdentity(flags.tls); !own.ok()) {
-      return control::WrongUsage({"cannot use --tls", std::string(own.status().message()),
+      return process::WrongUsage({"cannot use --tls", std::string(own.status().message()),
                                   "pass the directory of a node or a client of this cluster"});
     }
   }
@@ -108,11 +108,11 @@ absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
   if (!cluster.ok()) return cluster.status();
   const std::string& node = flags.node;
   if (!node.empty() && cluster->spec().topology.Find(NodeId(node)) == nullptr) {
-    return control::WrongUsage({absl::StrCat("no node ", node, " in ", cluster->spec().source), "",
+    return process::WrongUsage({absl::StrCat("no node ", node, " in ", cluster->spec().source), "",
                                 "pass the id of a [[node]] of the cluster file"});
   }
   const control::CatchUp result = control::AwaitCatchUp(
-      *cluster, node, control::Millis(*timeout_ms), VolumesWithStandbys(session, flags));
+      *cluster, node, process::Millis(*timeout_ms), VolumesWithStandbys(session, flags));
   if (session.json) session.Print({{"caught_up", result.status.ok()}, {"formed", result.formed}});
   if (!result.status.ok()) return result.status;
   if (!result.formed) {

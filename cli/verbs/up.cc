@@ -19,8 +19,6 @@
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/bring_up.h"
@@ -30,6 +28,8 @@
 #include "launcher/servers/servers.h"
 #include "launcher/serving.h"
 #include "process/cache_flags.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -62,7 +62,7 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
   if (most->retained_log_limit <= uint64_t{256} << 20) return text;
   return absl::StrCat(
       text, "  To reduce it: ",
-      control::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
+      process::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
 }
 
 // A client may have asked for a database since: its volume is being opened, and is not waited for.
@@ -85,8 +85,8 @@ absl::Status CheckServes(const control::ClusterPicture& cluster,
     }
   }
   if (why.empty()) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kUnavailable,
-                         {"the cluster is not fully available", why, control::Command({"doctor"})});
+  return process::Failed(absl::StatusCode::kUnavailable,
+                         {"the cluster is not fully available", why, process::Command({"doctor"})});
 }
 
 // Nodes that just started need a moment. Wait longer only if a volume cannot write without them.
@@ -105,9 +105,9 @@ control::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
 // shall not be told that writes have stopped.
 control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
                                                launcher::Launcher& launcher) {
-  constexpr control::Millis kAsked{3'000};
+  constexpr process::Millis kAsked{3'000};
   control::ClusterPicture cluster;
-  control::WaitUntil(
+  process::WaitUntil(
       {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
         cluster = LookAfterCatchUp(launcher);
@@ -136,10 +136,10 @@ void PrintStartErrors(const launcher::Launcher& launcher) {
 control::ClusterPicture WithoutStartErrors(control::ClusterPicture cluster,
                                            const launcher::Launcher& launcher) {
   for (const absl::Status& trouble : launcher.troubles()) {
-    const std::string what = control::StoryOf(trouble).what;
+    const std::string what = process::StoryOf(trouble).what;
     for (control::VolumePicture& volume : cluster.volumes) {
       std::erase_if(volume.server_status.problems,
-                    [&](const control::Story& problem) { return problem.what == what; });
+                    [&](const process::Story& problem) { return problem.what == what; });
     }
   }
   return cluster;
@@ -195,7 +195,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     status["stopped_stores"] = stopped_stores;
     status["troubles"] = nlohmann::ordered_json::array();
     for (const absl::Status& trouble : launcher->troubles()) {
-      const control::Story story = control::StoryOf(trouble);
+      const process::Story story = process::StoryOf(trouble);
       status["troubles"].push_back(
           {{"what", story.what}, {"why", story.why}, {"next", story.next}});
     }
@@ -207,15 +207,15 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
                  .colour = session.colour,
                  .users = UsersText(launcher->dir().folder())},
                 std::cout);
-    std::cout << "Watch it in a browser:  " << control::Command({"console"}) << std::endl;
+    std::cout << "Watch it in a browser:  " << process::Command({"console"}) << std::endl;
     PrintStartErrors(*launcher);
   }
   absl::Status serves = CheckServes(cluster, launcher::VolumesToOpen(launcher->record()));
   if (!serves.ok() || servers->failed.empty()) return serves;
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {absl::StrCat("the cluster is up, but the server of volume ",
                                        servers->failed.front(), " did not start"),
-                          "", control::Command({"doctor"})});
+                          "", process::Command({"doctor"})});
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 #include "cli/interrupt.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -68,13 +68,13 @@ void PrintReleases(const UpgradeView& view, const UpgradePlan& plan, bool colour
 }
 
 std::string NextUpgradeStep(const UpgradePlan& plan) {
-  std::string finish = control::Command({"upgrade", "--finish"});
+  std::string finish = process::Command({"upgrade", "--finish"});
   if (plan.state == UpgradeState::kReady) return finish;
   if (plan.level == 0 || plan.level == plan.target) {
-    return "start or replace the nodes that are missing; " + control::Command({"doctor"});
+    return "start or replace the nodes that are missing; " + process::Command({"doctor"});
   }
   return absl::StrCat("run the new release everywhere, with ",
-                      control::Command({"status", "--wait"}), " after each restart; then ", finish);
+                      process::Command({"status", "--wait"}), " after each restart; then ", finish);
 }
 
 void SayUpgradeState(const Session& session, const UpgradePlan& plan) {
@@ -97,7 +97,7 @@ void SayUpgradeState(const Session& session, const UpgradePlan& plan) {
 
 // A process that was just restarted into the new release is still listed under its old one.
 UpgradeView LookPastExitedCallers(const Session& session, const control::Cluster& cluster) {
-  constexpr control::Millis kLookAgain{500};
+  constexpr process::Millis kLookAgain{500};
   const auto deadline = std::chrono::steady_clock::now() + control::kCallerCountsFor + kLookAgain;
   for (bool first = true;; first = false) {
     const bool last = std::chrono::steady_clock::now() >= deadline;
@@ -114,7 +114,7 @@ absl::Status FinishUpgrade(const Session& session, const control::Cluster& clust
   const UpgradePlan plan = PlanUpgrade(view);
   absl::Status result;
   if (plan.state == UpgradeState::kBlocked) {
-    result = control::Refused({absl::StrCat("cannot finish the upgrade to level ", plan.target),
+    result = process::Refused({absl::StrCat("cannot finish the upgrade to level ", plan.target),
                                absl::StrJoin(plan.blockers, "; "), NextUpgradeStep(plan)});
   } else if (plan.state == UpgradeState::kCurrent) {
     SayUpgradeState(session, plan);
@@ -135,9 +135,9 @@ absl::Status RunUpgrade(const Session& session, bool finish) {
   if (!launcher.ok()) return launcher.status();
   const control::Cluster cluster = launcher->cluster();
   if (!cluster.spec().formed) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kFailedPrecondition,
-        {"the cluster has no level", "it is not formed yet", control::Command({"up"})});
+        {"the cluster has no level", "it is not formed yet", process::Command({"up"})});
   }
   if (finish) return FinishUpgrade(session, cluster);
   const UpgradeView view = control::LookAtReleases(cluster);

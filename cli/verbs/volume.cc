@@ -19,7 +19,6 @@
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
-#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/look.h"
@@ -27,13 +26,14 @@
 #include "launcher/servers/leftovers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
-using control::Failed;
-using control::WrongUsage;
+using process::Failed;
+using process::WrongUsage;
 
 struct VolumeOptions {
   std::string name;
@@ -100,8 +100,8 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   const absl::Status created = (*cluster)->Create(options.name, *create);
   if (!created.ok()) {
     return Explained(created, absl::StrCat("cannot create volume ", options.name),
-                     absl::IsAlreadyExists(created) ? control::Command({"volume", "list"})
-                                                    : control::Command({"status"}));
+                     absl::IsAlreadyExists(created) ? process::Command({"volume", "list"})
+                                                    : process::Command({"status"}));
   }
   if (session.json) session.Print({{"name", options.name}, {"page_size", create->page_size}});
   session.Say(absl::StrCat("volume ", options.name, " created: pages of ", create->page_size,
@@ -149,7 +149,7 @@ absl::Status RunList(const Session& session) {
          policy.age, policy.last_use, policy.expiry});
   }
   if (table.empty()) {
-    std::cout << "no volumes.  Next: " << control::Command({"volume", "create", "NAME"}) << "\n";
+    std::cout << "no volumes.  Next: " << process::Command({"volume", "create", "NAME"}) << "\n";
   } else {
     table.Print(std::cout, session.colour);
     PrintSpaceUsage(cluster, session.colour, std::cout);

@@ -19,7 +19,6 @@
 #include "cli/mirror/stop.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/server_effects.h"
-#include "control/base/explain.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
 #include "control/volume_policy.h"
@@ -33,6 +32,7 @@
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -102,14 +102,14 @@ absl::Status CleanUp(const Session& session, launcher::Launcher& launcher, const
   if (removed.table_backups.empty()) return absl::OkStatus();
   session.Say(absl::StrCat(
       "its DynamoDB backups stay, as the volumes ", absl::StrJoin(removed.table_backups, ", "),
-      ".  Clone one to use it, or: ", control::Command({"volume", "drop", "NAME"})));
+      ".  Clone one to use it, or: ", process::Command({"volume", "drop", "NAME"})));
   return absl::OkStatus();
 }
 
 absl::Status CannotDrop(const std::string& name, const absl::Status& cause) {
-  return control::Failed(cause.code(),
+  return process::Failed(cause.code(),
                          {absl::StrCat("cannot drop volume ", name), std::string(cause.message()),
-                          control::Command({"status"})});
+                          process::Command({"status"})});
 }
 
 // Nothing if there is no such volume, or if it is not one of the group's.
@@ -127,8 +127,8 @@ absl::StatusOr<std::optional<compute::VolumeEntry>> FindToDrop(
 
 absl::Status RefuseWithoutForce(const DropOptions& options, const std::string& what,
                                 const std::string& why) {
-  return control::Refused(
-      {what, why, "to override: " + control::Command({"volume", "drop", options.name, "--force"})});
+  return process::Refused(
+      {what, why, "to override: " + process::Command({"volume", "drop", options.name, "--force"})});
 }
 
 struct PlannedDrop {
@@ -240,9 +240,9 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
   if (error != std::errc() || end != text.data() + text.size()) {
-    return control::WrongUsage({absl::StrCat("--timeline ", text, " is invalid"),
+    return process::WrongUsage({absl::StrCat("--timeline ", text, " is invalid"),
                                 "a timeline id has up to 16 hexadecimal digits",
-                                control::Command({"doctor"})});
+                                process::Command({"doctor"})});
   }
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();

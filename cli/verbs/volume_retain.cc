@@ -7,10 +7,10 @@
 #include "cli/past.h"
 #include "cli/servers/server_effects.h"
 #include "cli/target.h"
-#include "control/base/explain.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -34,7 +34,7 @@ absl::StatusOr<quorum::Retention> RetentionOf(const RetainOptions& options, quor
     now.log_bytes = *bytes;
   }
   if (now.Check().ok()) return now;
-  return control::WrongUsage({absl::StrCat("a volume cannot retain ", options.window),
+  return process::WrongUsage({absl::StrCat("a volume cannot retain ", options.window),
                               "the longest window is 200 years", "90s   15m   24h"});
 }
 

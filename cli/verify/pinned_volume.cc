@@ -4,21 +4,21 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 
 namespace hexad::cli {
 namespace {
 
-constexpr control::Millis kPinFor{10 * 60 * 1000};
-constexpr control::Millis kAskTimeout{5'000};
+constexpr process::Millis kPinFor{10 * 60 * 1000};
+constexpr process::Millis kAskTimeout{5'000};
 
 absl::Status CannotOpen(const std::string& name, const absl::Status& why) {
-  return control::Failed(why.code(),
+  return process::Failed(why.code(),
                          {absl::StrCat("cannot read volume ", name), std::string(why.message()),
-                          absl::IsNotFound(why) ? control::Command({"volume", "list"})
-                                                : control::Command({"status"})});
+                          absl::IsNotFound(why) ? process::Command({"volume", "list"})
+                                                : process::Command({"status"})});
 }
 
 }  // namespace

@@ -10,8 +10,8 @@
 #include "cli/progress.h"
 #include "cli/verify/pinned_volume.h"
 #include "cli/verify/undone.h"
-#include "control/base/explain.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -23,9 +23,9 @@ absl::StatusOr<uint64_t> PagesToCompare(const control::ClusterPicture& cluster,
   if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
   const auto found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (found == cluster.volumes.end()) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("there is no volume ", volume, " any more"), "",
-                            control::Command({"volume", "list"})});
+                            process::Command({"volume", "list"})});
   }
   if (absl::Status heard = control::CheckSegmentsHeard(cluster, *found); !heard.ok()) return heard;
   uint64_t pages = found->pages_seen;
@@ -39,14 +39,14 @@ absl::StatusOr<uint64_t> PagesToCompare(const control::ClusterPicture& cluster,
 // A log without an MTR proves nothing.
 absl::StatusOr<workload::AckCheck> LoadAcks(const std::string& file) {
   const std::string next =
-      absl::StrCat("write one: ", control::Command({"bench", "write", "--ack-log", "FILE"}));
+      absl::StrCat("write one: ", process::Command({"bench", "write", "--ack-log", "FILE"}));
   workload::AckCheck acks;
   if (const absl::Status loaded = acks.LoadAckLog(file); !loaded.ok()) {
-    return control::Failed(loaded.code(),
+    return process::Failed(loaded.code(),
                            {"cannot use the ack log", std::string(loaded.message()), next});
   }
   if (!acks.empty()) return acks;
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {absl::StrCat("the ack log ", file, " proves nothing"),
                           "it holds no acknowledged MTR", next});
 }
@@ -93,7 +93,7 @@ control::ScrubPicture ScrubOf(const control::ClusterPicture& cluster) {
 }
 
 absl::Status Unproven(const Verification& verification) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", verification.volume, ": cannot prove ",
                     Count(verification.acks->unproven, "acknowledged MTR")),
@@ -101,7 +101,7 @@ absl::Status Unproven(const Verification& verification) {
        "release wrote the log, another program wrote to these pages, or an earlier MTR of the "
        "run is missing",
        absl::StrCat("write a new log and verify that: ",
-                    control::Command({"bench", "write", "--volume", verification.volume,
+                    process::Command({"bench", "write", "--volume", verification.volume,
                                       "--ack-log", "FILE"}))});
 }
 
@@ -167,20 +167,20 @@ absl::Status VerdictOf(const Verification& verification) {
   const std::set<std::string>& left_out = verification.comparison.left_out;
   if (what.empty() && left_out.empty()) return absl::OkStatus();
   if (what.empty()) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat("volume ", verification.volume, ": ", absl::StrJoin(left_out, ", "),
                       " could not be compared"),
-         "no response to page reads; the other segments are equal", control::Command({"doctor"})});
+         "no response to page reads; the other segments are equal", process::Command({"doctor"})});
   }
   if (!left_out.empty()) why.push_back(absl::StrJoin(left_out, ", ") + " does not answer");
   std::string first_lines;
   for (const std::string& line : why) {
     absl::StrAppend(&first_lines, first_lines.empty() ? "" : "\n        ", line);
   }
-  return control::Failed(absl::StatusCode::kDataLoss,
+  return process::Failed(absl::StatusCode::kDataLoss,
                          {absl::StrCat("volume ", verification.volume, ": ", what), first_lines,
-                          control::Command({"doctor"})});
+                          process::Command({"doctor"})});
 }
 
 void PrintVerification(const Verification& verification, std::ostream& out) {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "compute/engine.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::compute {
 

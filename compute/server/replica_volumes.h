@@ -13,8 +13,8 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
 #include "compute/server/followed_volume.h"
-#include "metrics/metrics_server.h"
 #include "process/backtrack_file.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::compute {
 

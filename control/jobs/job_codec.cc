@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
 
@@ -24,25 +24,25 @@ absl::StatusOr<T> DecodeJobJson(const std::string& what, std::string_view value,
   if (value.size() > quorum::kMaxRegisterValueBytes) {
     return absl::DataLossError(what + " is damaged: its size is invalid");
   }
-  auto read = ReadJson(value, std::move(defaults), codec);
+  auto read = process::ReadJson(value, std::move(defaults), codec);
   if (read.ok()) return read;
   if (absl::IsDataLoss(read.status())) return absl::DataLossError(what + " is damaged");
   return absl::DataLossError(absl::StrCat(what, " is damaged: ", read.status().message()));
 }
 
-void JobPeriod(JsonValue json, Duration& period) {
+void JobPeriod(process::JsonValue json, Duration& period) {
   int64_t micros = period.micros();
-  Unsigned(kMaxJobMicros)(json, micros);
+  process::Unsigned(kMaxJobMicros)(json, micros);
   period = Duration::Micros(micros);
 }
 
 // A writer's clock may say anything.
-void ReportedTime(JsonValue json, CommitTime& time) {
+void ReportedTime(process::JsonValue json, CommitTime& time) {
   time = CommitTime(std::clamp<int64_t>(time.value(), 0, kMaxJobMicros));
-  Unsigned(kMaxJobMicros)(json, time);
+  process::Unsigned(kMaxJobMicros)(json, time);
 }
 
-void ReportedPeriod(JsonValue json, Duration& period) {
+void ReportedPeriod(process::JsonValue json, Duration& period) {
   period = std::clamp(period, Duration(), Duration::Micros(kMaxJobMicros));
   JobPeriod(json, period);
 }
@@ -59,31 +59,31 @@ std::string Printable(std::string text) {
   return text;
 }
 
-void JobText(JsonValue json, std::string& text) {
+void JobText(process::JsonValue json, std::string& text) {
   if (!json.is_reading()) text = Printable(text);
   json.Bind(text);
   text = Printable(text);
 }
 
-void JobPath(JsonValue json, std::string& path) {
+void JobPath(process::JsonValue json, std::string& path) {
   json.Bind(path);
   json.RequireValid(path.size() <= kMaxJobPathBytes &&
                     std::ranges::none_of(path, absl::ascii_iscntrl));
 }
 
 // It becomes part of a file's or an object's name.
-void JobName(JsonValue json, std::string& name) {
+void JobName(process::JsonValue json, std::string& name) {
   json.Bind(name);
   json.RequireValid(quorum::CheckVolumeName(name).ok());
 }
 
 // --- specs
 
-void WorkFields(JsonValue json, BackupSpec& spec) {
+void WorkFields(process::JsonValue json, BackupSpec& spec) {
   backup::ArchiveLocation& at = spec.location;
   json.Field("series", spec.series, JobName);
-  const JsonValue url = json.Field("url", at.url, JobPath);
-  const JsonValue key_file = json.Field("key_file", at.key_file, JobPath);
+  const process::JsonValue url = json.Field("url", at.url, JobPath);
+  const process::JsonValue key_file = json.Field("key_file", at.key_file, JobPath);
   json.Field("endpoint", at.endpoint, JobPath);
   json.Field("region", at.region, JobPath);
   json.Field("ca_bundle", at.ca_bundle, JobPath);
@@ -95,50 +95,50 @@ void WorkFields(JsonValue json, BackupSpec& spec) {
   json.OmittedIf(!at.instance_role, "instance_role", at.instance_role);
   json.OmittedIf(at.may_delete, "may_delete", at.may_delete);
   json.OmittedIf(at.parallel == usual.location.parallel, "parallel", at.parallel,
-                 Unsigned(backup::ArchiveLocation::kMaxParallel));
+                 process::Unsigned(backup::ArchiveLocation::kMaxParallel));
   json.Require(at.parallel > 0, "its parallel is invalid");
   json.OmittedIf(spec.refreshes, "refreshes", spec.refreshes);
   json.OmittedIf(spec.verification == usual.verification, "verification", spec.verification,
-                 NamesUpTo(Verification::kOff));
-  const JsonValue every = json.Field("every_us", spec.every, JobPeriod);
-  const JsonValue keep = json.Field("keep_us", spec.keep, JobPeriod);
+                 process::NamesUpTo(Verification::kOff));
+  const process::JsonValue every = json.Field("every_us", spec.every, JobPeriod);
+  const process::JsonValue keep = json.Field("keep_us", spec.keep, JobPeriod);
   url.RequireValid(at.is_s3() || at.url.starts_with('/'));
   key_file.RequireValid(at.key_file.starts_with('/'));
   every.RequireValid(spec.every > Duration());
   keep.RequireValid(spec.keep >= Duration::Seconds(1));
 }
 
-void WorkFields(JsonValue json, MirrorSpec& spec) {
+void WorkFields(process::JsonValue json, MirrorSpec& spec) {
   std::set<std::string> labels;
-  const auto peer_fields = [&labels](JsonValue element, Peer& peer) {
-    const JsonValue label = element.Field("label", peer.label, JobName);
-    const JsonValue path = element.Field("path", peer.path, JobPath);
+  const auto peer_fields = [&labels](process::JsonValue element, Peer& peer) {
+    const process::JsonValue label = element.Field("label", peer.label, JobName);
+    const process::JsonValue path = element.Field("path", peer.path, JobPath);
     element.Field("tls_dir", peer.tls_dir, JobPath);
     label.RequireValid(labels.insert(peer.label).second);
     path.RequireValid(peer.path.starts_with('/'));
   };
-  const JsonValue peers = json.At("peers");
+  const process::JsonValue peers = json.At("peers");
   peers.Require(peers.IsArray(1, MirrorSpec::kMaxPeers), "its peer list is invalid");
-  ListOf(peer_fields)(peers, spec.peers);
+  process::ListOf(peer_fields)(peers, spec.peers);
 }
 
-void TableRegionFields(JsonValue json, TableRegion& region) {
+void TableRegionFields(process::JsonValue json, TableRegion& region) {
   json.Field("label", region.label, JobName);
   json.Field("path", region.path, JobPath);
-  json.Field("addresses", region.addresses, ListOf(JobPath));
+  json.Field("addresses", region.addresses, process::ListOf(JobPath));
   json.Field("has_keys", region.has_keys);
   json.Require(!region.addresses.empty(), "a region has no address");
 }
 
-void WorkFields(JsonValue json, ReplicationSpec& spec) {
-  const JsonValue regions = json.At("regions");
+void WorkFields(process::JsonValue json, ReplicationSpec& spec) {
+  const process::JsonValue regions = json.At("regions");
   regions.Require(regions.IsArray(2, MirrorSpec::kMaxPeers), "its list of regions is invalid");
-  ListOf(TableRegionFields)(regions, spec.regions);
+  process::ListOf(TableRegionFields)(regions, spec.regions);
 }
 
-void JobSpecFields(JsonValue json, JobSpec& spec) {
-  const JsonValue timeline = json.Field("timeline", spec.timeline, Unsigned());
-  const JsonValue revision = json.Field("revision", spec.revision, Unsigned());
+void JobSpecFields(process::JsonValue json, JobSpec& spec) {
+  const process::JsonValue timeline = json.Field("timeline", spec.timeline, process::Unsigned());
+  const process::JsonValue revision = json.Field("revision", spec.revision, process::Unsigned());
   json.Field("home", spec.home, JobPath);
   timeline.RequireValid(spec.timeline != TimelineId());
   revision.RequireValid(spec.revision != 0);
@@ -147,25 +147,25 @@ void JobSpecFields(JsonValue json, JobSpec& spec) {
 
 // --- reports
 
-void LogPositionFields(JsonValue json, quorum::LogPosition& position) {
-  json.Field("timeline", position.timeline, Unsigned());
-  json.Field("lsn", position.lsn, Unsigned());
+void LogPositionFields(process::JsonValue json, quorum::LogPosition& position) {
+  json.Field("timeline", position.timeline, process::Unsigned());
+  json.Field("lsn", position.lsn, process::Unsigned());
   json.Field("time_us", position.time, ReportedTime);
-  json.Field("read_to", position.read_to, Unsigned());
+  json.Field("read_to", position.read_to, process::Unsigned());
 }
 
-void JobCopyFields(JsonValue json, JobCopy& copy) {
-  json.Field("done_bytes", copy.done_bytes, Unsigned());
-  json.Field("total_bytes", copy.total_bytes, Unsigned());
-  json.Field("copied_pages", copy.copied_pages, Unsigned());
+void JobCopyFields(process::JsonValue json, JobCopy& copy) {
+  json.Field("done_bytes", copy.done_bytes, process::Unsigned());
+  json.Field("total_bytes", copy.total_bytes, process::Unsigned());
+  json.Field("copied_pages", copy.copied_pages, process::Unsigned());
 }
 
-void BackupReportFields(JsonValue json, BackupReport& part) {
+void BackupReportFields(process::JsonValue json, BackupReport& part) {
   json.Field("series", part.series, JobText);
   json.Field("has_base", part.has_base);
-  json.Field("image_bytes", part.image_bytes, Unsigned());
+  json.Field("image_bytes", part.image_bytes, process::Unsigned());
   json.Field("restorable_from_us", part.restorable_from, ReportedTime);
-  json.Field("gaps", part.gaps, Unsigned());
+  json.Field("gaps", part.gaps, process::Unsigned());
   json.OmittedIf(part.defect.empty(), "defect", part.defect, JobText);
   json.OmittedIf(part.verifies, "verifies", part.verifies);
   json.Field("verified_at_us", part.verified_at, ReportedTime);
@@ -173,21 +173,21 @@ void BackupReportFields(JsonValue json, BackupReport& part) {
   json.Field("upkeep_error", part.upkeep_error, JobText);
 }
 
-void MirrorReportFields(JsonValue json, MirrorReport& part) {
-  json.Field("term", part.term, Unsigned());
+void MirrorReportFields(process::JsonValue json, MirrorReport& part) {
+  json.Field("term", part.term, process::Unsigned());
   json.Field("source", part.source, JobText);
-  json.Field("copied_pages", part.copied_pages, Unsigned());
+  json.Field("copied_pages", part.copied_pages, process::Unsigned());
   json.Field("peer_error", part.peer_error, JobText);
-  json.Optional("role", part.role, NamesUpTo(quorum::VolumeRole::kRestoring));
+  json.Optional("role", part.role, process::NamesUpTo(quorum::VolumeRole::kRestoring));
 }
 
-void JobReportFields(JsonValue json, JobReport& report) {
-  json.Field("revision", report.revision, Unsigned());
+void JobReportFields(process::JsonValue json, JobReport& report) {
+  json.Field("revision", report.revision, process::Unsigned());
   json.Field("runner", report.runner, JobText);
   json.Field("reported_at_us", report.reported_at, ReportedTime);
-  json.Field("phase", report.phase, NamesUpTo(JobPhase::kStopped));
+  json.Field("phase", report.phase, process::NamesUpTo(JobPhase::kStopped));
   json.Field("error", report.error, JobText);
-  json.Field("errors", report.errors, Unsigned());
+  json.Field("errors", report.errors, process::Unsigned());
   json.Field("current_at_us", report.current_at, ReportedTime);
   json.Field("retention_us", report.retention, ReportedPeriod);
   json.Field("waiting_for", report.waiting_for, JobText);
@@ -197,25 +197,25 @@ void JobReportFields(JsonValue json, JobReport& report) {
   json.OmittedIf(report.mirror == MirrorReport(), "mirror", report.mirror, MirrorReportFields);
 }
 
-void RestoredVolumeFields(JsonValue json, RestoredVolume& restored) {
-  json.Field("timeline", restored.timeline, Unsigned());
+void RestoredVolumeFields(process::JsonValue json, RestoredVolume& restored) {
+  json.Field("timeline", restored.timeline, process::Unsigned());
   json.Field("series", restored.series, JobName);
-  json.Field("source_timeline", restored.source_timeline, Unsigned());
+  json.Field("source_timeline", restored.source_timeline, process::Unsigned());
 }
 
-void SettingsFields(JsonValue json, ServerSpec& server) {
+void SettingsFields(process::JsonValue json, ServerSpec& server) {
   json.Field("engine", server.engine, JobName);
-  json.Field("port", server.port, Unsigned(UINT16_MAX));
+  json.Field("port", server.port, process::Unsigned(UINT16_MAX));
   json.Field("options", server.options);
 }
 
-void InitSqlFields(JsonValue json, std::vector<std::string>& scripts) {
+void InitSqlFields(process::JsonValue json, std::vector<std::string>& scripts) {
   json.OmittedIf(scripts.empty(), "init_sql", scripts);
 }
 
 }  // namespace
 
-std::string EncodeJobSpec(const JobSpec& spec) { return WriteJson(spec, JobSpecFields); }
+std::string EncodeJobSpec(const JobSpec& spec) { return process::WriteJson(spec, JobSpecFields); }
 
 absl::StatusOr<JobSpec> DecodeJobSpec(const JobId& id, std::string_view value) {
   JobSpec spec{.volume = id.volume};
@@ -224,14 +224,16 @@ absl::StatusOr<JobSpec> DecodeJobSpec(const JobId& id, std::string_view value) {
   return DecodeJobJson("the spec of the " + id.text(), value, spec, JobSpecFields);
 }
 
-std::string EncodeJobReport(const JobReport& report) { return WriteJson(report, JobReportFields); }
+std::string EncodeJobReport(const JobReport& report) {
+  return process::WriteJson(report, JobReportFields);
+}
 
 absl::StatusOr<JobReport> DecodeJobReport(std::string_view value) {
   return DecodeJobJson("a job's report", value, JobReport(), JobReportFields);
 }
 
 std::string EncodeRestoredVolume(const RestoredVolume& restored) {
-  return WriteJson(restored, RestoredVolumeFields);
+  return process::WriteJson(restored, RestoredVolumeFields);
 }
 
 absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value) {
@@ -239,7 +241,7 @@ absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value) {
 }
 
 std::string EncodeSettings(const ServerSpec& server, std::vector<std::string> init_sql) {
-  return WriteJson(server, [&init_sql](JsonValue json, ServerSpec& spec) {
+  return process::WriteJson(server, [&init_sql](process::JsonValue json, ServerSpec& spec) {
     SettingsFields(json, spec);
     InitSqlFields(json, init_sql);
   });

@@ -8,7 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 
 namespace hexad::control {
 namespace {
@@ -17,21 +17,21 @@ constexpr std::array<std::string_view, 3> kStateNames = {"survives", "empty", "l
 constexpr std::array<std::string_view, 4> kFateNames = {"whole", "may_lack", "cut", "gone"};
 
 // Ids have 64 bits, which many readers of JSON would round.
-constexpr auto kHexId = []<class Id>(JsonValue json, Id& id) {
+constexpr auto kHexId = []<class Id>(process::JsonValue json, Id& id) {
   std::string text = absl::StrCat(absl::Hex(id.value(), absl::kZeroPad16));
   json.Bind(text);
   id = Id(std::stoull(text, nullptr, 16));
 };
 
 auto WordOf(std::span<const std::string_view> names) {
-  return [names]<class Enum>(JsonValue json, Enum& value) {
+  return [names]<class Enum>(process::JsonValue json, Enum& value) {
     const auto name_of = [names](Enum one) { return names[static_cast<size_t>(one)]; };
     const bool is_known = json.BindName(value, static_cast<Enum>(names.size() - 1), name_of);
     json.Require(is_known, "unknown word " + json.Dump());
   };
 }
 
-void PlannedNodeFields(JsonValue json, PlannedNode& node) {
+void PlannedNodeFields(process::JsonValue json, PlannedNode& node) {
   json.Field("id", node.node);
   json.Field("az", node.az);
   json.Field("state", node.state, WordOf(kStateNames));
@@ -42,7 +42,7 @@ void PlannedNodeFields(JsonValue json, PlannedNode& node) {
   json.Defaulted("quarantined", node.quarantined);
 }
 
-void PlannedPgFields(JsonValue json, PlannedPg& pg, const Plan& plan) {
+void PlannedPgFields(process::JsonValue json, PlannedPg& pg, const Plan& plan) {
   json.Field("id", pg.pg, kHexId);
   json.WriteOnly("disks_left", uint64_t{pg.Keepers().size()});
   json.Field("membership_epoch", pg.epoch);
@@ -51,7 +51,8 @@ void PlannedPgFields(JsonValue json, PlannedPg& pg, const Plan& plan) {
   json.Field("first_page", pg.shape.first_page);
   json.Field("page_count", pg.shape.page_count);
   json.Field("proven", pg.proven);
-  json.Field("places", pg.places, ListOf([&plan](JsonValue element, PlannedPg::Place& place) {
+  json.Field("places", pg.places,
+             process::ListOf([&plan](process::JsonValue element, PlannedPg::Place& place) {
                element.Field("node", place.node);
                element.Require(plan.FindNode(place.node) != nullptr,
                                "unknown node " + place.node.value());
@@ -59,7 +60,7 @@ void PlannedPgFields(JsonValue json, PlannedPg& pg, const Plan& plan) {
              }));
 }
 
-void PlannedVolumeFields(JsonValue json, PlannedVolume& volume, const Plan& plan) {
+void PlannedVolumeFields(process::JsonValue json, PlannedVolume& volume, const Plan& plan) {
   json.Field("name", volume.name);
   json.Field("timeline", volume.timeline, kHexId);
   json.Field("fate", volume.fate, WordOf(kFateNames));
@@ -71,14 +72,14 @@ void PlannedVolumeFields(JsonValue json, PlannedVolume& volume, const Plan& plan
   json.Field("name_given_back", volume.name_given_back);
   json.Field("why_gone", volume.why_gone);
   json.Field("new_timeline", volume.clone, kHexId);
-  json.Field("pgs", volume.pgs, ListOf(kHexId));
+  json.Field("pgs", volume.pgs, process::ListOf(kHexId));
   const auto planned = [&](PgId pg) { return plan.FindPg(pg) != nullptr; };
   json.Require(volume.fate == Fate::kGone ||
                    (!volume.pgs.empty() && std::ranges::all_of(volume.pgs, planned)),
                "volume " + volume.name + " lacks a PG");
 }
 
-void PlannedRegisterFields(JsonValue json, std::pair<std::string, std::string>& entry) {
+void PlannedRegisterFields(process::JsonValue json, std::pair<std::string, std::string>& entry) {
   const std::string quoted_key = json.Field("key", entry.first).Dump();
   std::string base64 = absl::Base64Escape(entry.second);
   json.Field("value", base64);
@@ -87,21 +88,22 @@ void PlannedRegisterFields(JsonValue json, std::pair<std::string, std::string>& 
 }
 
 // PGs refer to the nodes that were read before them, and volumes to the PGs.
-void PlanFields(JsonValue json, Plan& plan) {
+void PlanFields(process::JsonValue json, Plan& plan) {
   const auto list_in_plan = [&plan](auto fields) {
-    return ListOf([&plan, fields](JsonValue element, auto& part) { fields(element, part, plan); });
+    return process::ListOf(
+        [&plan, fields](process::JsonValue element, auto& part) { fields(element, part, plan); });
   };
-  json.Field("old_clusters", plan.from, ListOf(kHexId));
+  json.Field("old_clusters", plan.from, process::ListOf(kHexId));
   json.Field("new_cluster", plan.to, kHexId);
   json.Field("quorum_lost", plan.quorum_lost);
   json.WriteOnly("unsafe", plan.IsUnsafe());
   json.Field("registers_proven", plan.registers_proven);
-  json.Field("nodes", plan.nodes, ListOf(PlannedNodeFields));
+  json.Field("nodes", plan.nodes, process::ListOf(PlannedNodeFields));
   json.Field("pgs", plan.pgs, list_in_plan(PlannedPgFields));
   json.Field("volumes", plan.volumes, list_in_plan(PlannedVolumeFields));
   std::vector<std::pair<std::string, std::string>> entries(plan.registers.begin(),
                                                            plan.registers.end());
-  json.Field("registers", entries, ListOf(PlannedRegisterFields));
+  json.Field("registers", entries, process::ListOf(PlannedRegisterFields));
   for (const auto& [key, value] : entries) plan.registers[key] = value;
 }
 
@@ -110,12 +112,12 @@ void PlanFields(JsonValue json, Plan& plan) {
 nlohmann::ordered_json PlanJson(const Plan& plan) {
   nlohmann::ordered_json json;
   Plan copy = plan;
-  PlanFields(JsonValue(&json), copy);
+  PlanFields(process::JsonValue(&json), copy);
   return json;
 }
 
 absl::StatusOr<Plan> ParsePlan(const std::string& text) {
-  auto plan = ReadJson(text, Plan(), PlanFields);
+  auto plan = process::ReadJson(text, Plan(), PlanFields);
   return plan.ok() ? std::move(plan) : absl::DataLossError(plan.status().message());
 }
 

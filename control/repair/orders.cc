@@ -7,9 +7,9 @@
 #include "compute/repair/core/seat_planner.h"
 #include "compute/repair/core/seats.h"
 #include "compute/repair/core/voters.h"
-#include "control/base/explain.h"
 #include "control/repair/space_watch.h"
 #include "control/repair/spreading.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
@@ -21,10 +21,11 @@ absl::Status EditOrder(Repairs& repairs, const std::string& node,
     return absl::OkStatus();
   });
   if (stored.ok()) return absl::OkStatus();
-  return Failed(stored.status().code(),
-                {absl::StrCat("the request for ", node, " may not have been stored"),
-                 std::string(stored.status().message()),
-                 absl::StrCat(Command({"doctor"}), ", then run the command again")});
+  return process::Failed(
+      stored.status().code(),
+      {absl::StrCat("the request for ", node, " may not have been stored"),
+       std::string(stored.status().message()),
+       absl::StrCat(process::Command({"doctor"}), ", then run the command again")});
 }
 
 void AddMove(const Move& move, Incarnation disk, compute::NodeOrder& order) {
@@ -50,7 +51,8 @@ absl::Status CheckIsNode(const Cluster& cluster, const std::string& id) {
   if (listed.Find(NodeId(id)) != nullptr) return absl::OkStatus();
   const std::string all = absl::StrJoin(
       listed.nodes, ", ", [](std::string* out, const auto& node) { *out += node.id.value(); });
-  return WrongUsage({absl::StrCat("there is no node '", id, "' here"), "", "one of " + all});
+  return process::WrongUsage(
+      {absl::StrCat("there is no node '", id, "' here"), "", "one of " + all});
 }
 
 absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs) {
@@ -62,10 +64,11 @@ absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs) {
   // Fewer voters can read the orders than can store one.
   const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
   if (now.view.orders && compute::AcceptorsLeft(now.health) >= need) return now;
-  return Refused({"the cluster metadata has no quorum",
-                  absl::StrCat("no vote from ", absl::StrJoin(absent, ", ")),
-                  absl::StrCat("bring nodes back: ", Command({"up"}),
-                               "; if their disks are gone: ", Command({"recover"}))});
+  return process::Refused(
+      {"the cluster metadata has no quorum",
+       absl::StrCat("no vote from ", absl::StrJoin(absent, ", ")),
+       absl::StrCat("bring nodes back: ", process::Command({"up"}),
+                    "; if their disks are gone: ", process::Command({"recover"}))});
 }
 
 RepairCost PlanMove(Repairs& repairs, const compute::RepairState& now, const Move& move) {
@@ -78,10 +81,11 @@ RepairCost PlanMove(Repairs& repairs, const compute::RepairState& now, const Mov
       continue;
     }
     const std::string space = DescribeLackOfSpace(now, wait);
-    cost.impossible = Refused(
-        {"no node can take the segments of " + move.node,
-         space.empty() ? compute::Describe(wait) : space,
-         "make space, or add one: " + Command({"node", "add", "ID", "--az", wait.az.value()})});
+    cost.impossible =
+        process::Refused({"no node can take the segments of " + move.node,
+                          space.empty() ? compute::Describe(wait) : space,
+                          "make space, or add one: " +
+                              process::Command({"node", "add", "ID", "--az", wait.az.value()})});
   }
   return cost;
 }
@@ -115,9 +119,10 @@ absl::StatusOr<RepairGoal> OrderMove(Repairs& repairs, const compute::RepairStat
                       (seated || !std::ranges::all_of(state.health.pgs, has_left));
     missed = gone ? missed + 1 : 0;
     if (missed < 2) return !seated && !IsInTransit(state.health, seat, node);
-    return Failed(absl::StatusCode::kAborted,
-                  {absl::StrCat(move.node, " still holds segments or a vote"),
-                   "another command has cancelled the request", Command({"status"})});
+    return process::Failed(
+        absl::StatusCode::kAborted,
+        {absl::StrCat(move.node, " still holds segments or a vote"),
+         "another command has cancelled the request", process::Command({"status"})});
   };
   return RepairGoal{"the segments of " + move.node + " to move", has_left, seat_has_moved};
 }

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/repair/drops.h"
-#include "control/base/explain.h"
 #include "control/repair/repairs.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 
@@ -17,25 +17,28 @@ absl::Status DropOrphanTimeline(const Cluster& cluster, TimelineId timeline, boo
   const std::string what =
       absl::StrCat("cannot drop timeline ", absl::Hex(timeline.value(), absl::kZeroPad16));
   if (!state.view.catalog.has_value()) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {what, "too few nodes respond to read the volume names", Command({"status"})});
+    return process::Failed(
+        absl::StatusCode::kUnavailable,
+        {what, "too few nodes respond to read the volume names", process::Command({"status"})});
   }
   const auto& named = state.view.catalog->named;
   if (const auto volume = named.find(timeline); volume != named.end()) {
     const std::string& name = volume->second.name;
-    return Refused({what, "it belongs to volume " + name, Command({"volume", "drop", name})});
+    return process::Refused(
+        {what, "it belongs to volume " + name, process::Command({"volume", "drop", name})});
   }
   const auto orphan =
       std::ranges::find(state.health.orphans, timeline, &compute::StrayTimeline::timeline);
   if (orphan == state.health.orphans.end()) {
-    return Failed(
-        absl::StatusCode::kNotFound,
-        {what, "it is already dropped, or no responding node stores it", Command({"doctor"})});
+    return process::Failed(absl::StatusCode::kNotFound,
+                           {what, "it is already dropped, or no responding node stores it",
+                            process::Command({"doctor"})});
   }
   if (dry_run) return absl::OkStatus();
   absl::Status dropped = compute::DropOrphan(repairs->calls(), state.view, *orphan);
   if (dropped.ok()) return dropped;
-  return Failed(dropped.code(), {what, std::string(dropped.message()), Command({"doctor"})});
+  return process::Failed(dropped.code(),
+                         {what, std::string(dropped.message()), process::Command({"doctor"})});
 }
 
 }  // namespace hexad::control

@@ -8,8 +8,8 @@
 #include "compute/repair/core/seats.h"
 #include "compute/repair/core/tolerance.h"
 #include "compute/repair/core/voters.h"
-#include "control/base/explain.h"
 #include "control/status/slack.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
@@ -113,9 +113,10 @@ absl::Status CheckQuorums(std::vector<std::string> command, const char* verb,
   if (lacks.empty()) return absl::OkStatus();
   const std::string what = absl::StrCat(absl::StrJoin(command, " "), " would ", verb, " a quorum");
   command.emplace_back("--force");
-  return Refused({what, absl::StrJoin(lacks, "; "),
-                  absl::StrCat("bring nodes back, and let repairs finish: ", Command({"up"}), ", ",
-                               Command({"doctor"}), "; or override: ", Command(command))});
+  return process::Refused(
+      {what, absl::StrJoin(lacks, "; "),
+       absl::StrCat("bring nodes back, and let repairs finish: ", process::Command({"up"}), ", ",
+                    process::Command({"doctor"}), "; or override: ", process::Command(command))});
 }
 
 // Why `id` cannot take a place of the moving node; empty if it can.
@@ -150,13 +151,14 @@ bool HoldsPlace(const compute::PgHealth& pg, const std::string& node) {
 absl::Status FindTakers(const compute::ClusterHealth& health, const Move& move,
                         std::set<std::string>& takers) {
   const std::string& az = health.nodes.at(NodeId(move.node)).az.value();
-  Story none{absl::StrCat("no node can take the segments of ", move.node),
-             move.by.empty() ? "" : WhyUnfit(health, NodeId(move.by), move),
-             absl::StrCat("add one: ", Command({"node", "add", "ID", "--az", az}))};
+  process::Story none{
+      absl::StrCat("no node can take the segments of ", move.node),
+      move.by.empty() ? "" : WhyUnfit(health, NodeId(move.by), move),
+      absl::StrCat("add one: ", process::Command({"node", "add", "ID", "--az", az}))};
   if (move.kind == Move::Kind::kReplace) {
-    absl::StrAppend(&none.next, "; or rebuild it: ", Command({"wipe", move.node}));
+    absl::StrAppend(&none.next, "; or rebuild it: ", process::Command({"wipe", move.node}));
   }
-  if (!none.why.empty()) return Refused(none);
+  if (!none.why.empty()) return process::Refused(none);
   for (const compute::PgHealth& pg : health.pgs) {
     if (!HoldsPlace(pg, move.node)) continue;
     bool found = false;
@@ -171,7 +173,7 @@ absl::Status FindTakers(const compute::ClusterHealth& health, const Move& move,
     none.why = move.by.empty()
                    ? absl::StrCat("AZ ", az, " has no other node that is up and has no", of_pg)
                    : absl::StrCat(move.by, " already has a", of_pg);
-    return Refused(none);
+    return process::Refused(none);
   }
   return absl::OkStatus();
 }
@@ -216,10 +218,10 @@ RepairCost CostOfMove(const compute::RepairState& now, const Move& move) {
   cost.moves_vote = compute::HasMovableSeat(now.view, now.health, NodeId(move.node));
   if (replace && cost.unwise.ok() && (cost.pgs > 0 || cost.moves_vote) && !ordered_before &&
       IsHealthy(now, move.node)) {
-    cost.unwise =
-        Refused({move.node + " is healthy", "it is up, and all its copies are complete",
-                 absl::StrCat("to retire it: ", Command({"node", "drain", move.node}),
-                              "; or override: ", Command({"replace", move.node, "--force"}))});
+    cost.unwise = process::Refused(
+        {move.node + " is healthy", "it is up, and all its copies are complete",
+         absl::StrCat("to retire it: ", process::Command({"node", "drain", move.node}),
+                      "; or override: ", process::Command({"replace", move.node, "--force"}))});
   }
   cost.impossible = FindTakers(now.health, move, cost.to);
   return cost;

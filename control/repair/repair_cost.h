@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/repairer.h"
-#include "control/base/processes.h"
+#include "control/processes.h"
 #include "control/status/picture.h"
 
 namespace hexad::control {

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "control/node_clocks.h"
 #include "control/repair/space_watch.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
@@ -84,10 +84,10 @@ absl::Status Stalled(const RepairGoal& goal, const compute::RepairTurn& turn) {
     reasons.push_back(compute::Describe(turn.state.plan.spread));
   }
   reasons.resize(std::min(reasons.size(), kMostReasons));
-  return Failed(absl::StatusCode::kDeadlineExceeded,
-                {absl::StrCat("waited ", kStalledAfter.count(), " s without progress for ",
-                              goal.what_for, "; the repair continues when it can"),
-                 absl::StrJoin(reasons, "; "), Command({"doctor"})});
+  return process::Failed(absl::StatusCode::kDeadlineExceeded,
+                         {absl::StrCat("waited ", kStalledAfter.count(), " s without progress for ",
+                                       goal.what_for, "; the repair continues when it can"),
+                          absl::StrJoin(reasons, "; "), process::Command({"doctor"})});
 }
 
 }  // namespace
@@ -150,8 +150,8 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
 std::string Repairs::InterruptedText() const {
   return cluster_.WriterState() == ProcessState::kUp
              ? "interrupted; the repair continues in the background.  Watch it: " +
-                   Command({"status"})
-             : "interrupted; the repair resumes after " + Command({"up"});
+                   process::Command({"status"})
+             : "interrupted; the repair resumes after " + process::Command({"up"});
 }
 
 absl::Status RepairAll(const Cluster& cluster, const HearCopied& hear) {

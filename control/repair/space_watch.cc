@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
@@ -13,9 +13,9 @@ namespace {
 constexpr int kTurnsWithoutSpace = 20;  // a node may still be deleting data
 
 absl::Status OutOfSpace(const RepairGoal& goal, const std::string& why, const AzId& az) {
-  return Refused({"not enough disk space for " + goal.what_for, why,
-                  "the repair resumes when you free space, or add a node: " +
-                      Command({"node", "add", "ID", "--az", az.value()})});
+  return process::Refused({"not enough disk space for " + goal.what_for, why,
+                           "the repair resumes when you free space, or add a node: " +
+                               process::Command({"node", "add", "ID", "--az", az.value()})});
 }
 
 }  // namespace

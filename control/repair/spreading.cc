@@ -11,15 +11,15 @@
 #include "compute/repair/core/segment_balance.h"
 #include "compute/repair/core/tolerance.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/callers.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
 
 using SpreadState = compute::SpreadStatus::State;
 
-constexpr Millis kSpreadCheckTimeout{5'000};
+constexpr process::Millis kSpreadCheckTimeout{5'000};
 
 bool HasStreamFrom(const v1::NodeDescription& node, uint64_t caller) {
   return std::ranges::any_of(node.callers(), [caller](const v1::Caller& each) {
@@ -40,18 +40,18 @@ absl::Status CheckAllReach(const Cluster& cluster, const std::set<NodeId>& nodes
     if (!asked[i]) continue;
     const std::string& id = listed[i].id.value();
     if (!said[i].ok()) {
-      return Refused(
-          {id + " does not respond", std::string(said[i].status().message()), Command({"doctor"})});
+      return process::Refused({id + " does not respond", std::string(said[i].status().message()),
+                               process::Command({"doctor"})});
     }
     // The launcher writes all files of a local cluster, and those of a test cluster differ.
     if (cluster.supervisor() == nullptr &&
         said[i]->cluster_file_hash() != topology::HashOfNodes(cluster.spec().topology)) {
-      return Refused({id + " has another cluster file", "it may not reach the added nodes",
-                      "run hexad join with the current bundle on its host"});
+      return process::Refused({id + " has another cluster file", "it may not reach the added nodes",
+                               "run hexad join with the current bundle on its host"});
     }
     for (const proto::Caller& caller : callers) {
       if (!caller.connected || HasStreamFrom(*said[i], caller.id)) continue;
-      return Refused(
+      return process::Refused(
           {absl::StrCat("a ", caller.kind, " on ", caller.host, " is not connected to ", id),
            "it could not write to the segments that move there",
            absl::StrCat("check that its cluster file lists ", id,
@@ -67,7 +67,7 @@ absl::Status AwaitAllReach(const Cluster& cluster, const std::set<NodeId>& nodes
   absl::Status reached = CheckAllReach(cluster, nodes);
   while (!reached.ok() && std::chrono::steady_clock::now() < deadline &&
          !cluster.progress().interrupted()) {
-    std::this_thread::sleep_for(Millis(200));
+    std::this_thread::sleep_for(process::Millis(200));
     reached = CheckAllReach(cluster, nodes);
   }
   return reached;
@@ -80,17 +80,19 @@ absl::Status EditSpreadOrder(
     return absl::OkStatus();
   });
   if (stored.ok()) return stored;
-  return Failed(stored.code(),
-                {"the request may not have been stored", std::string(stored.message()),
-                 absl::StrCat(Command({"doctor"}), ", then run the command again")});
+  return process::Failed(
+      stored.code(), {"the request may not have been stored", std::string(stored.message()),
+                      absl::StrCat(process::Command({"doctor"}), ", then run the command again")});
 }
 
 absl::Status CheckSpreadingContinues(const compute::SpreadStatus& status) {
   if (status.state != SpreadState::kStopped) return absl::OkStatus();
-  return Failed(absl::StatusCode::kAborted,
-                {compute::Describe(status),
-                 "nodes failed meanwhile, or a writer or compute cannot reach the new node",
-                 absl::StrCat(Command({"doctor"}), ", then ", Command({"node", "spread"}))});
+  return process::Failed(
+      absl::StatusCode::kAborted,
+      {compute::Describe(status),
+       "nodes failed meanwhile, or a writer or compute cannot reach the new node",
+       absl::StrCat(process::Command({"doctor"}), ", then ",
+                    process::Command({"node", "spread"}))});
 }
 
 }  // namespace

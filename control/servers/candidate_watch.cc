@@ -45,13 +45,13 @@ std::vector<proto::Caller> CandidateWatch::callers() const {
   return callers_;
 }
 
-void CandidateWatch::SetInterval(Millis interval) {
+void CandidateWatch::SetInterval(process::Millis interval) {
   const absl::MutexLock lock(&mutex_);
   if (std::exchange(interval_, interval) > interval) wake_.Signal();
 }
 
 void CandidateWatch::Run() {
-  constexpr Millis kTimeout{500};  // a lost host costs all of it
+  constexpr process::Millis kTimeout{500};  // a lost host costs all of it
   AdminClient client(nodes_);
   const std::vector<bool> all(nodes_.spec().topology.nodes.size(), true);
   for (;;) {

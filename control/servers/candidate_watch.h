@@ -8,10 +8,10 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "control/base/wait.h"
 #include "control/connections.h"
 #include "control/servers/candidates.h"
 #include "process/cond_var.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
@@ -23,7 +23,7 @@ class CandidateWatch {
   // As of the last time that a node responded; nothing before the first.
   std::optional<std::vector<Candidate>> latest() const;
   std::vector<proto::Caller> callers() const;  // of all volumes
-  void SetInterval(Millis interval);
+  void SetInterval(process::Millis interval);
 
  private:
   void Run();
@@ -34,7 +34,7 @@ class CandidateWatch {
   hexad::process::CondVar wake_;
   std::optional<std::vector<Candidate>> latest_ ABSL_GUARDED_BY(mutex_);
   std::vector<proto::Caller> callers_ ABSL_GUARDED_BY(mutex_);
-  Millis interval_ ABSL_GUARDED_BY(mutex_){1'000};
+  process::Millis interval_ ABSL_GUARDED_BY(mutex_){1'000};
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

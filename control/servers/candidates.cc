@@ -7,9 +7,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/host_commands.h"
-#include "control/json/fields.h"
 #include "control/servers/manager_report.h"
+#include "process/json/fields.h"
+#include "process/messages/host_commands.h"
 
 namespace hexad::control {
 namespace {
@@ -24,19 +24,19 @@ std::string WithoutControlCharacters(std::string text) {
   return text;
 }
 
-void CandidateText(JsonValue json, std::string& text) {
+void CandidateText(process::JsonValue json, std::string& text) {
   json.Bind(text);
   text = WithoutControlCharacters(text);
 }
 
-void CandidateStory(JsonValue json, Story& story) {
+void CandidateStory(process::JsonValue json, process::Story& story) {
   CandidateText(json.At(0), story.what);
   CandidateText(json.At(1), story.why);
   CandidateText(json.At(2), story.next);
 }
 
-void CandidateEndpointFields(JsonValue json, CandidateEndpoint& endpoint) {
-  const auto unsigned_or_zero = [](JsonValue field, auto& number) {
+void CandidateEndpointFields(process::JsonValue json, CandidateEndpoint& endpoint) {
+  const auto unsigned_or_zero = [](process::JsonValue field, auto& number) {
     if (field.IsUnsigned()) field.Bind(number);
   };
   json.Field("port", endpoint.port, unsigned_or_zero);
@@ -50,41 +50,41 @@ void CandidateEndpointFields(JsonValue json, CandidateEndpoint& endpoint) {
   json.OmittedIf(endpoint.replicas == 0, "replicas", endpoint.replicas, unsigned_or_zero);
 }
 
-void CandidateReplicaFields(JsonValue json, CandidateReplica& replica) {
-  json.Field("index", replica.index, Unsigned(kMaxReplicas));
+void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) {
+  json.Field("index", replica.index, process::Unsigned(kMaxReplicas));
   json.RequireValid(replica.index > 0);
-  json.Field("epoch", replica.epoch, Unsigned());
+  json.Field("epoch", replica.epoch, process::Unsigned());
   json.Field("state", replica.status.state, CandidateText);
-  json.Optional("lag_us", replica.status.lag_us, Unsigned());
-  json.Optional("base_age_ms", replica.status.base_age_ms, Unsigned());
-  json.Optional("local_bytes", replica.status.local_bytes, Unsigned());
+  json.Optional("lag_us", replica.status.lag_us, process::Unsigned());
+  json.Optional("base_age_ms", replica.status.base_age_ms, process::Unsigned());
+  json.Optional("local_bytes", replica.status.local_bytes, process::Unsigned());
   json.Field("problem", replica.status.problem, CandidateStory);
   json.Field("is_used", replica.is_used);
   json.Field("has_failed", replica.has_failed);
 }
 
-void ServerNeedsFields(JsonValue json, ServerNeeds& needs) {
+void ServerNeedsFields(process::JsonValue json, ServerNeeds& needs) {
   json.Field("version", needs.version, CandidateText);
-  json.Field("files", needs.files, ListOf(CandidateText));
+  json.Field("files", needs.files, process::ListOf(CandidateText));
 }
 
-void HostFitnessFields(JsonValue json, HostFitness& fitness) {
-  json.Field("bundle", fitness.bundle, Unsigned(INT32_MAX));
+void HostFitnessFields(process::JsonValue json, HostFitness& fitness) {
+  json.Field("bundle", fitness.bundle, process::Unsigned(INT32_MAX));
   json.Optional("obstacle", fitness.obstacle, CandidateStory);
   json.Optional("needs", fitness.needs, ServerNeedsFields);
 }
 
-void CandidateOptionFields(JsonValue json, CandidateOptionReport& options) {
-  json.Field("state", options.state, NamesUpTo(OptionState::kRefused));
+void CandidateOptionFields(process::JsonValue json, CandidateOptionReport& options) {
+  json.Field("state", options.state, process::NamesUpTo(OptionState::kRefused));
   json.OmittedIf(options.state != OptionState::kRefused, "refusal", options.refusal,
                  CandidateStory);
   json.Field("version", options.version, CandidateText);
 }
 
-void CandidateFields(JsonValue json, Candidate& candidate) {
-  json.Field("phase", candidate.phase, NamesUpTo(CandidatePhase::kStopping));
-  json.Field("generation", candidate.generation, Unsigned());
-  json.Field("epoch", candidate.epoch, Unsigned());
+void CandidateFields(process::JsonValue json, Candidate& candidate) {
+  json.Field("phase", candidate.phase, process::NamesUpTo(CandidatePhase::kStopping));
+  json.Field("generation", candidate.generation, process::Unsigned());
+  json.Field("epoch", candidate.epoch, process::Unsigned());
   json.Field("failure", candidate.failure, CandidateStory);
   json.Field("incident", candidate.incident, CandidateStory);
   json.Field("notice", candidate.notice, CandidateText);
@@ -93,13 +93,13 @@ void CandidateFields(JsonValue json, Candidate& candidate) {
   json.OmittedIf(!candidate.is_clone, "is_clone", candidate.is_clone);
   json.Optional("replica", candidate.replica, CandidateReplicaFields);
   json.Optional("options", candidate.options, CandidateOptionFields);
-  json.OmittedIfEmpty("problems", candidate.findings.problems, ListOf(CandidateStory));
-  json.OmittedIfEmpty("notes", candidate.findings.notes, ListOf(CandidateStory));
+  json.OmittedIfEmpty("problems", candidate.findings.problems, process::ListOf(CandidateStory));
+  json.OmittedIfEmpty("notes", candidate.findings.notes, process::ListOf(CandidateStory));
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
-  Story& failure = candidate.failure;
-  Story& incident = candidate.incident;
+  process::Story& failure = candidate.failure;
+  process::Story& incident = candidate.incident;
   std::vector<std::string*> texts = {&failure.what,    &failure.why,  &failure.next,
                                      &incident.what,   &incident.why, &incident.next,
                                      &candidate.notice};
@@ -116,17 +116,19 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
                  {&status.state, &status.problem.what, &status.problem.why, &status.problem.next});
   }
   if (candidate.options) {
-    Story& refusal = candidate.options->refusal;
+    process::Story& refusal = candidate.options->refusal;
     texts.insert(texts.end(),
                  {&refusal.what, &refusal.why, &refusal.next, &candidate.options->version});
   }
-  for (std::vector<Story>* stories : {&candidate.findings.problems, &candidate.findings.notes}) {
-    for (Story& story : *stories) texts.insert(texts.end(), {&story.what, &story.why, &story.next});
+  for (std::vector<process::Story>* stories :
+       {&candidate.findings.problems, &candidate.findings.notes}) {
+    for (process::Story& story : *stories)
+      texts.insert(texts.end(), {&story.what, &story.why, &story.next});
   }
   for (std::string* text : texts) {
     if (text->size() > text_bytes) *text = text->substr(0, text_bytes) + "...";
   }
-  return WriteJson(std::move(candidate), CandidateFields);
+  return process::WriteJson(std::move(candidate), CandidateFields);
 }
 
 }  // namespace
@@ -161,7 +163,7 @@ void AnnounceCandidate(const std::string& volume, const Candidate& candidate) {
 std::optional<Candidate> DecodeCandidate(const proto::Caller& caller) {
   if (caller.kind != kCandidateCaller) return std::nullopt;
   const Candidate known{.name = WithoutControlCharacters(caller.name), .machine = caller.host};
-  auto candidate = ReadJson(caller.state, known, CandidateFields);
+  auto candidate = process::ReadJson(caller.state, known, CandidateFields);
   return candidate.ok() ? std::optional(*std::move(candidate)) : std::nullopt;
 }
 
@@ -219,12 +221,12 @@ bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generati
 }
 
 std::string EnableCandidateCommand(const std::string& engine, const std::string& volume) {
-  const std::string init = Command({"init", "--serve", absl::StrCat(engine, ":", volume)});
+  const std::string init = process::Command({"init", "--serve", absl::StrCat(engine, ":", volume)});
   return init.starts_with("hexad") ? init + ", then join each host with its new bundle" : init;
 }
 
 std::string CandidateLogCommand(const std::string& host, const std::string& volume) {
-  return LogCommandOn(host, "hexad-*@" + volume);
+  return process::LogCommandOn(host, "hexad-*@" + volume);
 }
 
 }  // namespace hexad::control

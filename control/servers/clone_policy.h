@@ -8,9 +8,12 @@
 
 #include "absl/status/statusor.h"
 
+namespace hexad::process {
+class JsonValue;
+}  // namespace hexad::process
+
 namespace hexad::control {
 
-class JsonValue;
 struct ServerSpec;
 
 inline constexpr size_t kMaxServedClones = 100;  // one manager's report lists them all
@@ -43,10 +46,10 @@ struct ClonePolicy {
   bool IsOrigin(const std::string& volume) const;
 };
 
-// Field lists (control/json/fields.h).
-void PortRangeFields(JsonValue json, PortRange& ports);
-void EngineProgramsFields(JsonValue json, EnginePrograms& programs);
-void ClonePolicyFields(JsonValue json, ClonePolicy& policy);
+// Field lists (process/json/fields.h).
+void PortRangeFields(process::JsonValue json, PortRange& ports);
+void EngineProgramsFields(process::JsonValue json, EnginePrograms& programs);
+void ClonePolicyFields(process::JsonValue json, ClonePolicy& policy);
 
 // From bundle.json beside the cluster file. That of an older release permits nothing.
 absl::StatusOr<ClonePolicy> LoadClonePolicy(const std::string& cluster_file);

@@ -2,8 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/register_client.h"
-#include "control/base/explain.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kInitScriptsTimeout = Duration::Seconds(3);
 
-void InitScriptsFields(JsonValue json, InitScripts& scripts) {
+void InitScriptsFields(process::JsonValue json, InitScripts& scripts) {
   json.Field("inherited", scripts.inherited);
   json.Field("own", scripts.own);
   json.OmittedIf(scripts.volume_id == compute::VolumeId(), "volume_id", scripts.volume_id);
@@ -20,7 +20,9 @@ void InitScriptsFields(JsonValue json, InitScripts& scripts) {
 std::string InitScriptsKey(const std::string& volume) { return "init/" + volume; }
 
 compute::VolumeId OwnerOfInitScripts(const std::string& value) {
-  return ReadJson(value, InitScripts(), InitScriptsFields).value_or(InitScripts()).volume_id;
+  return process::ReadJson(value, InitScripts(), InitScriptsFields)
+      .value_or(InitScripts())
+      .volume_id;
 }
 
 }  // namespace
@@ -33,20 +35,22 @@ std::vector<std::string> InitScripts::All() const {
 
 absl::Status CheckInitScripts(const InitScripts& scripts) {
   const std::string value =
-      WriteJson(InitScripts{scripts.inherited, scripts.own, compute::VolumeId(UINT64_MAX)},
-                InitScriptsFields);
+      process::WriteJson(InitScripts{scripts.inherited, scripts.own, compute::VolumeId(UINT64_MAX)},
+                         InitScriptsFields);
   if (scripts.own.size() > kMaxInitSqlBytes || value.size() > quorum::kMaxRegisterValueBytes) {
-    return WrongUsage({"the file of --init-sql is too large",
-                       absl::StrCat("the limit is ", kMaxInitSqlBytes,
-                                    " bytes, and 64 KiB with those of the branch's ancestors"),
-                       "define a procedure in the parent, and call that"});
+    return process::WrongUsage(
+        {"the file of --init-sql is too large",
+         absl::StrCat("the limit is ", kMaxInitSqlBytes,
+                      " bytes, and 64 KiB with those of the branch's ancestors"),
+         "define a procedure in the parent, and call that"});
   }
-  ASSIGN_OR_RETURN(const InitScripts stored, ReadJson(value, InitScripts(), InitScriptsFields));
+  ASSIGN_OR_RETURN(const InitScripts stored,
+                   process::ReadJson(value, InitScripts(), InitScriptsFields));
   if (stored.own == scripts.own && scripts.own.find('\0') == std::string::npos)
     return absl::OkStatus();
-  return WrongUsage({"the file of --init-sql is not UTF-8 text",
-                     "it may be UTF-16, Latin-1 or compressed",
-                     "convert it, for example with iconv -f UTF-16 -t UTF-8"});
+  return process::WrongUsage({"the file of --init-sql is not UTF-8 text",
+                              "it may be UTF-16, Latin-1 or compressed",
+                              "convert it, for example with iconv -f UTF-16 -t UTF-8"});
 }
 
 absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const std::string& volume,
@@ -55,11 +59,11 @@ absl::StatusOr<InitScripts> ReadInitScripts(const Connections& cluster, const st
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const std::string value, compute::RegisterClient(nodes).Peek(
                                                 InitScriptsKey(volume), kInitScriptsTimeout));
-  auto scripts = ReadJson(value, InitScripts(), InitScriptsFields);
+  auto scripts = process::ReadJson(value, InitScripts(), InitScriptsFields);
   if (scripts.ok()) return scripts;
-  return Failed(absl::StatusCode::kDataLoss,
-                {"the --init-sql of volume " + volume + " is lost", "its data may not be masked",
-                 "drop the branch, and clone it again"});
+  return process::Failed(absl::StatusCode::kDataLoss,
+                         {"the --init-sql of volume " + volume + " is lost",
+                          "its data may not be masked", "drop the branch, and clone it again"});
 }
 
 absl::Status WriteInitScripts(const Connections& cluster, const std::string& volume,
@@ -69,7 +73,7 @@ absl::Status WriteInitScripts(const Connections& cluster, const std::string& vol
   const auto replace = [&](const std::string& old) -> absl::StatusOr<std::string> {
     const compute::VolumeId owner = OwnerOfInitScripts(old);
     if (owner == compute::VolumeId() || owner == scripts.volume_id)
-      return WriteJson(scripts, InitScriptsFields);
+      return process::WriteJson(scripts, InitScriptsFields);
     return absl::AbortedError("another command has changed volume " + volume);
   };
   return compute::RegisterClient(nodes)

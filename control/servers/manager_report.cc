@@ -3,7 +3,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/host_commands.h"
+#include "process/messages/host_commands.h"
 #include "quorum/base/checksum.h"
 
 namespace hexad::control {
@@ -43,7 +43,7 @@ std::optional<Candidate> StandInOf(const proto::Caller& manager, const std::stri
                   is(CloneState::kNotPermitted)
                       ? "its bundle does not permit that, and may be outdated"
                       : "its hexad serve does not start",
-                  LogCommandOn(host.name, "hexad-clone*")};
+                  process::LogCommandOn(host.name, "hexad-clone*")};
   return host;
 }
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 
@@ -19,7 +19,7 @@ struct ReplicaStatus {
   // Of a replica on an overlay.
   std::optional<uint64_t> base_age_ms = {};
   std::optional<uint64_t> local_bytes = {};
-  Story problem = {};  // why it serves no reads, unless that is intended
+  process::Story problem = {};  // why it serves no reads, unless that is intended
   std::optional<uint64_t> restarts = {};
   std::optional<uint64_t> base_moves = {};
 };

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "compute/io/register_client.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
@@ -12,17 +12,18 @@ namespace {
 constexpr char kRetiredPortsKey[] = "retired-ports";
 constexpr Duration kRetiredPortsTimeout = Duration::Seconds(10);  // many drops may compete
 
-void RetiredPortsFields(JsonValue json, RetiredPorts& ports) {
-  json.Field("entries", ports.entries, ListOf([](JsonValue one, RetiredPorts::Entry& entry) {
+void RetiredPortsFields(process::JsonValue json, RetiredPorts& ports) {
+  json.Field("entries", ports.entries,
+             process::ListOf([](process::JsonValue one, RetiredPorts::Entry& entry) {
                one.Field("volume", entry.volume);
-               one.Field("port", entry.port, Unsigned(UINT16_MAX));
-               one.Field("reader_port", entry.reader_port, Unsigned(UINT16_MAX));
-               one.Field("pooled_port", entry.pooled_port, Unsigned(UINT16_MAX));
+               one.Field("port", entry.port, process::Unsigned(UINT16_MAX));
+               one.Field("reader_port", entry.reader_port, process::Unsigned(UINT16_MAX));
+               one.Field("pooled_port", entry.pooled_port, process::Unsigned(UINT16_MAX));
              }));
 }
 
 RetiredPorts DecodeRetiredPorts(const std::string& value) {
-  return ReadJson(value, RetiredPorts(), RetiredPortsFields).value_or(RetiredPorts());
+  return process::ReadJson(value, RetiredPorts(), RetiredPortsFields).value_or(RetiredPorts());
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ absl::Status RetirePorts(const Connections& cluster, const std::string& volume,
   const auto add = [&](const std::string& value) {
     RetiredPorts ports = DecodeRetiredPorts(value);
     ports.Add(volume, spec);
-    return WriteJson(ports, RetiredPortsFields);
+    return process::WriteJson(ports, RetiredPortsFields);
   };
   return compute::RegisterClient(nodes)
       .Change(kRetiredPortsKey, kRetiredPortsTimeout, add)

@@ -12,10 +12,10 @@
 namespace hexad::control {
 namespace {
 
-constexpr Millis kListCandidatesTimeout{1'000};
-constexpr Millis kCandidatePollInterval{50};
-constexpr Millis kServerProgressInterval{5'000};
-constexpr Millis kServerStartTimeout{600'000};
+constexpr process::Millis kListCandidatesTimeout{1'000};
+constexpr process::Millis kCandidatePollInterval{50};
+constexpr process::Millis kServerProgressInterval{5'000};
+constexpr process::Millis kServerStartTimeout{600'000};
 
 // Tells the user every few seconds what the active candidate does.
 class ServerWaitProgress {
@@ -23,8 +23,8 @@ class ServerWaitProgress {
   ServerWaitProgress(const Cluster& cluster, std::string subject)
       : cluster_(cluster), subject_(std::move(subject)) {}
 
-  Millis waited() const {
-    return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now() - began_);
+  process::Millis waited() const {
+    return std::chrono::duration_cast<process::Millis>(std::chrono::steady_clock::now() - began_);
   }
 
   void Pause(const std::vector<Candidate>& candidates) {
@@ -42,13 +42,13 @@ class ServerWaitProgress {
   const Cluster& cluster_;
   const std::string subject_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  Millis told_{0};
+  process::Millis told_{0};
 };
 
 absl::Status ChangedByAnotherCommand(const std::string& volume) {
-  return Failed(
+  return process::Failed(
       absl::StatusCode::kAborted,
-      {"another command changed the server of volume " + volume, "", Command({"status"})});
+      {"another command changed the server of volume " + volume, "", process::Command({"status"})});
 }
 
 }  // namespace
@@ -65,7 +65,8 @@ absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
   return CandidatesOf(callers, volume);
 }
 
-absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates, Millis waited) {
+absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
+                                       process::Millis waited) {
   const Candidate* active = ActiveCandidateOf(candidates, goal_.min_epoch);
   const auto is_current = [this](const Candidate& one) {
     return one.generation == goal_.generation;
@@ -90,21 +91,21 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
   if (may_pause && all_report && IsPausedOnHosts(candidates, goal_.generation)) return true;
   const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
   if (candidates.empty()) {
-    const Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
+    const process::Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
     if (waited - had_candidate_ < limit) return false;
-    return Failed(absl::StatusCode::kNotFound,
-                  {what, "its settings are saved, but no host runs hexad serve for it",
-                   EnableCandidateCommand(goal_.engine, goal_.volume)});
+    return process::Failed(absl::StatusCode::kNotFound,
+                           {what, "its settings are saved, but no host runs hexad serve for it",
+                            EnableCandidateCommand(goal_.engine, goal_.volume)});
   }
   if (all_report && std::ranges::all_of(candidates, [&](const Candidate& one) {
         return is_current(one) && !one.failure.what.empty();
       })) {
-    return Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);
+    return process::Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);
   }
   if (waited - progressed_ < kNoProgressTimeout) return false;
-  return Failed(absl::StatusCode::kUnavailable,
-                {what, "its hosts lack a write quorum, or the volume has another writer",
-                 Command({"doctor"})});
+  return process::Failed(absl::StatusCode::kUnavailable,
+                         {what, "its hosts lack a write quorum, or the volume has another writer",
+                          process::Command({"doctor"})});
 }
 
 absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal) {
@@ -124,10 +125,10 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
     if (verdict.ok() && !*verdict) progress.Pause(candidates);
     return verdict;
   };
-  absl::Status done =
-      WaitUntil({"the server of volume " + goal.volume + " to accept connections",
-                 kServerStartTimeout, Command({"status"}), cluster.progress().interrupted},
-                poll);
+  absl::Status done = process::WaitUntil(
+      {"the server of volume " + goal.volume + " to accept connections", kServerStartTimeout,
+       process::Command({"status"}), cluster.progress().interrupted},
+      poll);
   if (!done.ok()) return done;
   if (const Candidate* serving = ActiveCandidateOf(candidates)) {
     const auto active = candidates.begin() + (serving - candidates.data());
@@ -152,7 +153,7 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
     for (const Candidate& one : hosts) {
       if (one.generation > spec.generation) return ChangedByAnotherCommand(volume);
       if (one.replica && one.replica->has_failed && one.generation == spec.generation)
-        return Failed(absl::StatusCode::kFailedPrecondition, one.replica->status.problem);
+        return process::Failed(absl::StatusCode::kFailedPrecondition, one.replica->status.problem);
       if (!one.endpoint || one.endpoint->port == 0) continue;
       is_done = is_done && one.endpoint->upstream_epoch == active->epoch &&
                 one.endpoint->replicas >= count;
@@ -161,9 +162,9 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
     progress.Pause(hosts);
     return false;
   };
-  RETURN_IF_ERROR(WaitUntil({"the replicas of volume " + volume, kServerStartTimeout,
-                             Command({"status"}), cluster.progress().interrupted},
-                            poll));
+  RETURN_IF_ERROR(process::WaitUntil({"the replicas of volume " + volume, kServerStartTimeout,
+                                      process::Command({"status"}), cluster.progress().interrupted},
+                                     poll));
   return static_cast<int>(count);
 }
 
@@ -171,28 +172,30 @@ namespace {
 
 // Generation 0 is the empty register.
 absl::Status AwaitIdleCandidates(const Cluster& cluster, const std::string& volume,
-                                 uint64_t generation, Millis timeout) {
+                                 uint64_t generation, process::Millis timeout) {
   ServerWaitProgress progress(cluster, "the server of volume " + volume);
   ServerRegister source(cluster, volume);
   // A standby that has not seen the change yet would take over.
   const auto has_stopped = [generation](const Candidate& one) {
     return one.generation == generation && one.phase == CandidatePhase::kIdle;
   };
-  return WaitUntil({"the server of volume " + volume + " to stop", timeout, Command({"status"}),
-                    cluster.progress().interrupted},
-                   [&]() -> absl::StatusOr<bool> {
-                     const auto candidates = ListCandidates(cluster, volume);
-                     if (!candidates.ok()) return candidates.status();
-                     if (std::ranges::all_of(*candidates, has_stopped)) return true;
-                     if (generation == 0 && source.Read().ok()) return true;  // a new volume's
-                     progress.Pause(*candidates);
-                     return false;
-                   });
+  return process::WaitUntil({"the server of volume " + volume + " to stop", timeout,
+                             process::Command({"status"}), cluster.progress().interrupted},
+                            [&]() -> absl::StatusOr<bool> {
+                              const auto candidates = ListCandidates(cluster, volume);
+                              if (!candidates.ok()) return candidates.status();
+                              if (std::ranges::all_of(*candidates, has_stopped)) return true;
+                              if (generation == 0 && source.Read().ok())
+                                return true;  // a new volume's
+                              progress.Pause(*candidates);
+                              return false;
+                            });
 }
 
 }  // namespace
 
-absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Millis timeout) {
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume,
+                           process::Millis timeout) {
   const auto spec = ServerRegister(cluster, volume).Read();
   if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
   return AwaitIdleCandidates(cluster, volume, spec.ok() ? spec->generation : 0, timeout);

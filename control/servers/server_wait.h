@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/server_register.h"
 #include "control/servers/candidates.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
@@ -31,9 +31,9 @@ struct StartGoal {
 // Decides when a start has succeeded or failed. No clock or I/O.
 class StartJudge {
  public:
-  static constexpr Millis kNoCandidateTimeout{5'000};
-  static constexpr Millis kNoProgressTimeout{20'000};  // several leases
-  static constexpr Millis kStandbyTimeout{3'000};
+  static constexpr process::Millis kNoCandidateTimeout{5'000};
+  static constexpr process::Millis kNoProgressTimeout{20'000};  // several leases
+  static constexpr process::Millis kStandbyTimeout{3'000};
 
   explicit StartJudge(StartGoal goal) : goal_(std::move(goal)) {}
 
@@ -42,13 +42,13 @@ class StartJudge {
   //   FAILED_PRECONDITION  every candidate has failed to start this generation
   //   NOT_FOUND            there is no candidate
   //   UNAVAILABLE          none gets the volume
-  absl::StatusOr<bool> Judge(const std::vector<Candidate>& candidates, Millis waited);
+  absl::StatusOr<bool> Judge(const std::vector<Candidate>& candidates, process::Millis waited);
 
  private:
   StartGoal goal_;
-  Millis had_candidate_{0};
-  Millis progressed_{0};
-  Millis lacked_server_{0};
+  process::Millis had_candidate_{0};
+  process::Millis progressed_{0};
+  process::Millis lacked_server_{0};
 };
 
 // Returns the candidates, the serving one first, if any. Besides StartJudge's errors: ABORTED if another
@@ -57,10 +57,10 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
 // Until every host's reader address leads to all replicas that have a host. Returns their number.
 absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,
                                       const ServerSpec& spec);
-inline constexpr Millis kServerStopTimeout{60'000};
+inline constexpr process::Millis kServerStopTimeout{60'000};
 // Until every candidate that is heard has released the volume. One that is cut off loses its lease.
 absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume,
-                           Millis timeout = kServerStopTimeout);
+                           process::Millis timeout = kServerStopTimeout);
 // Likewise after its register was emptied, or until a new volume of that name has a server.
 absl::Status AwaitServerRemoved(const Cluster& cluster, const std::string& volume);
 

@@ -57,14 +57,15 @@ class Switchover {
  private:
   using Candidates = std::vector<Candidate>;
 
-  absl::Status Await(const std::string& what, Millis timeout,
+  absl::Status Await(const std::string& what, process::Millis timeout,
                      absl::FunctionRef<bool(const Candidates&)> is_done) const {
-    return WaitUntil({what, timeout, Command({"status"}), cluster_.progress().interrupted},
-                     [&]() -> absl::StatusOr<bool> {
-                       std::this_thread::sleep_for(Millis(50));
-                       ASSIGN_OR_RETURN(const Candidates all, ListCandidates(cluster_, volume_));
-                       return is_done(all);
-                     });
+    return process::WaitUntil(
+        {what, timeout, process::Command({"status"}), cluster_.progress().interrupted},
+        [&]() -> absl::StatusOr<bool> {
+          std::this_thread::sleep_for(process::Millis(50));
+          ASSIGN_OR_RETURN(const Candidates all, ListCandidates(cluster_, volume_));
+          return is_done(all);
+        });
   }
 
   const Cluster& cluster_;
@@ -76,32 +77,32 @@ class Switchover {
 
 absl::Status CheckSwitchover(const ServerSpec& spec, const std::vector<Candidate>& candidates,
                              const std::string& host) {
-  const std::string what = "cannot switch to " + Quoted(host);
+  const std::string what = "cannot switch to " + process::Quoted(host);
   if (spec.endpoint.pause_after_ms > 0) {
-    return Refused(
+    return process::Refused(
         {what, "a server that pauses wakes on any host", "turn that off with --pause-after never"});
   }
   const Candidate* active = ActiveCandidateOf(candidates);
   if (spec.stopped || IsHeld(spec) || active == nullptr)
-    return Refused({what, "the server is not running", Command({"status"})});
+    return process::Refused({what, "the server is not running", process::Command({"status"})});
   std::vector<std::string> names;
   for (const Candidate& one : candidates) {
     names.push_back(one.name);
     if (one.fitness) continue;
-    return Refused(
+    return process::Refused(
         {what, one.name + " runs an older release", "upgrade that host (docs/guides/upgrades.md)"});
   }
   const auto chosen = std::ranges::find(candidates, host, &Candidate::name);
   if (chosen == candidates.end()) {
-    return Refused(
+    return process::Refused(
         {what, "no candidate of that name responds", "choose from " + absl::StrJoin(names, ", ")});
   }
   if (&*chosen == active) return absl::OkStatus();
   if (const auto obstacle = chosen->fitness.value_or(HostFitness()).obstacle)
-    return Refused({what, obstacle->why, obstacle->next});
+    return process::Refused({what, obstacle->why, obstacle->next});
   if (chosen->phase == CandidatePhase::kStandby) return absl::OkStatus();
-  return Refused({what, absl::StrCat("it does not stand by (", NameOf(chosen->phase), ")"),
-                  Command({"doctor"})});
+  return process::Refused({what, absl::StrCat("it does not stand by (", NameOf(chosen->phase), ")"),
+                           process::Command({"doctor"})});
 }
 
 absl::StatusOr<ServerSpec> SwitchOver(const Cluster& cluster, const std::string& volume,

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/tolerance.h"
-#include "control/base/explain.h"
 #include "control/status/discovery.h"
 #include "control/status/look.h"
 #include "control/status/node_answers.h"
+#include "process/messages/explain.h"
 #include "proto/tls/diagnosis.h"
 
 namespace hexad::control {
@@ -151,10 +151,10 @@ std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
   return obstacles;
 }
 
-CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
+CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis timeout,
                      const std::set<std::string>& need_standby) {
-  constexpr Millis kLookInterval{500};
-  constexpr Millis kReportInterval{2'000};
+  constexpr process::Millis kLookInterval{500};
+  constexpr process::Millis kReportInterval{2'000};
   const Progress progress = cluster.progress();
   const auto begin = std::chrono::steady_clock::now();
   auto reported_at = begin - kReportInterval;
@@ -181,15 +181,16 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
     if (obstacles.empty()) return result;
     const auto now = std::chrono::steady_clock::now();
     const std::string why = FirstObstacles(obstacles);
-    if (std::chrono::duration_cast<Millis>(now - begin) >= timeout || progress.interrupted()) {
+    if (std::chrono::duration_cast<process::Millis>(now - begin) >= timeout ||
+        progress.interrupted()) {
       const auto waited = std::chrono::duration_cast<std::chrono::seconds>(now - begin);
-      result.status =
-          Failed(absl::StatusCode::kDeadlineExceeded,
-                 {absl::StrCat(node.empty() ? "the cluster" : node, " has not caught up after ",
-                               waited.count(), " s"),
-                  why + CallError(cluster, picture, answers, node),
-                  absl::StrCat("restart no other node yet; wait longer with --timeout, or run ",
-                               Command({result.formed ? "doctor" : "up"}))});
+      result.status = process::Failed(
+          absl::StatusCode::kDeadlineExceeded,
+          {absl::StrCat(node.empty() ? "the cluster" : node, " has not caught up after ",
+                        waited.count(), " s"),
+           why + CallError(cluster, picture, answers, node),
+           absl::StrCat("restart no other node yet; wait longer with --timeout, or run ",
+                        process::Command({result.formed ? "doctor" : "up"}))});
       return result;
     }
     if (why != reported && now - reported_at >= kReportInterval) {

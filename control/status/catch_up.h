@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/status/picture.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
@@ -31,7 +31,7 @@ struct CatchUp {
 // Looks until there is no obstacle, and at least once. Before the cluster is formed, a given `node`
 // only has to respond, because an orchestrator may wait for that before it forms the cluster.
 // Servers count only without a `node`.
-CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
+CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis timeout,
                      const std::set<std::string>& need_standby);
 
 }  // namespace hexad::control

@@ -329,7 +329,7 @@ void AddWriters(const Cluster& cluster, const LookOptions& options, ClusterPictu
   }
 }
 
-void AddComputes(const Cluster& cluster, Millis patience, ClusterPicture& picture) {
+void AddComputes(const Cluster& cluster, process::Millis patience, ClusterPicture& picture) {
   picture.writer = cluster.client().Writer().id;
   picture.compute = cluster.StateOf(picture.writer);
   if (cluster.spec().computes.size() < 2) return;

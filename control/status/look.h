@@ -4,20 +4,20 @@
 #include <map>
 #include <string>
 
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/status/picture.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
 struct NodeAnswers;
 
 // A node whose disk is busy may take a second or two to respond.
-inline constexpr Millis kLookTimeout{3'000};
+inline constexpr process::Millis kLookTimeout{3'000};
 
 struct LookOptions {
-  Millis patience = kLookTimeout;  // for each response
-  NodeAnswers* kept = nullptr;     // a cache, for a caller that looks often
+  process::Millis patience = kLookTimeout;  // for each response
+  NodeAnswers* kept = nullptr;              // a cache, for a caller that looks often
   // By volume, the writers other than a compute. The compute's view of such a volume is stale.
   std::map<std::string, std::string> known_writers = {};
   bool with_writers = true;  // false: only nodes are asked

@@ -12,8 +12,8 @@
 namespace hexad::control {
 namespace {
 
-constexpr Millis kDescriptionsKept{900};
-constexpr Millis kNamesKept{5'000};
+constexpr process::Millis kDescriptionsKept{900};
+constexpr process::Millis kNamesKept{5'000};
 
 // Did the same nodes answer, and does each timeline on them have a name, and each name a timeline?
 bool NamesFit(const AdminClient::Names& names, const AdminClient::Descriptions& said) {
@@ -111,7 +111,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
 }  // namespace
 
 void NodeAnswers::Update(const Cluster& cluster, const std::vector<NodePicture>& nodes,
-                         Millis patience) {
+                         process::Millis patience) {
   const auto now = std::chrono::steady_clock::now();
   const Supervisor* supervisor = cluster.supervisor();
   std::vector<std::pair<uint64_t, NodeState>> running;

@@ -25,7 +25,8 @@ namespace hexad::control {
 struct NodeAnswers {
   // Asks the nodes whose processes run. Descriptions that are younger than a second are kept, unless a
   // process has started, stopped or ended. Names are kept longer while they fit the segments.
-  void Update(const Cluster& cluster, const std::vector<NodePicture>& nodes, Millis patience);
+  void Update(const Cluster& cluster, const std::vector<NodePicture>& nodes,
+              process::Millis patience);
 
   AdminClient::Descriptions said;  // as the spec's nodes
   AdminClient::Names names;

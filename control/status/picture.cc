@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::control {
 namespace {
@@ -79,10 +79,11 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
     }
   }
   if (unheard.size() <= kMostSilent) return absl::OkStatus();
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat(unheard.size(), " of ", cluster.nodes.size(),
-                              " nodes do not respond: the list of volumes may be incomplete"),
-                 absl::StrCat("unreachable: ", absl::StrJoin(unheard, ", ")), Command({"doctor"})});
+  return process::Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat(unheard.size(), " of ", cluster.nodes.size(),
+                    " nodes do not respond: the list of volumes may be incomplete"),
+       absl::StrCat("unreachable: ", absl::StrJoin(unheard, ", ")), process::Command({"doctor"})});
 }
 
 absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume) {
@@ -97,11 +98,12 @@ absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePictu
       if (up && whole && !silent) heard.Add(static_cast<int>(i));
     }
     if (pg.membership.Check().ok() && pg.membership.Quorums().CanRead(heard)) continue;
-    return Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat("only ", heard.size(), " of ", pg.membership.copies(), " segments of volume ",
                       volume.name, " respond: its contents cannot be determined"),
-         absl::StrCat("unreachable: ", absl::StrJoin(cluster.silent, ", ")), Command({"doctor"})});
+         absl::StrCat("unreachable: ", absl::StrJoin(cluster.silent, ", ")),
+         process::Command({"doctor"})});
   }
   return absl::OkStatus();
 }

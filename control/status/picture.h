@@ -18,12 +18,12 @@
 #include "compute/core/volume_policy.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
-#include "control/base/explain.h"
-#include "control/base/injected_faults.h"
-#include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "control/injected_faults.h"
 #include "control/jobs/job.h"
+#include "control/processes.h"
 #include "control/servers/replica_status.h"
+#include "process/messages/explain.h"
 #include "proto/caller.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/sets/membership.h"
@@ -189,8 +189,8 @@ struct ServerStatus {
   bool stopped = true;         // it is not meant to run
   int pid = 0;                 // of its mount
   std::vector<SupervisorPicture> supervisors = {};
-  std::vector<Story> problems = {};
-  std::vector<Story> notes = {};
+  std::vector<process::Story> problems = {};
+  std::vector<process::Story> notes = {};
   std::optional<EndpointStatus> endpoint = {};
   std::string links = {};  // in a cluster with faults: whose links its mount uses
 };
@@ -200,7 +200,7 @@ struct TablesPicture {
   std::string url;
   std::string description;  // JSON, from the writer
   std::string summary = {};
-  std::vector<Story> problems = {};
+  std::vector<process::Story> problems = {};
 };
 
 struct VolumePicture {
@@ -325,7 +325,7 @@ struct ClusterPicture {
   std::vector<proto::Caller> callers = {};
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
   JobsPicture jobs = {};
-  std::vector<Story> dynamodb_problems = {};  // including those of its volumes
+  std::vector<process::Story> dynamodb_problems = {};  // including those of its volumes
 
   std::vector<std::string> UpNodes() const;
 };

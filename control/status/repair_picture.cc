@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/repair/core/segment_balance.h"
 #include "compute/repair/core/tolerance.h"
-#include "control/base/paste.h"
+#include "process/messages/paste.h"
 
 namespace hexad::control {
 namespace {
@@ -110,7 +110,7 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
       if (!wait.other.value().empty()) {
         return told(For::kDisk, wait.other.value(), " was named to replace ", wait.node.value(),
                     ", and cannot: it is down, full or drained; choose another with ",
-                    Command({"replace", wait.node.value(), "--by", "NODE"}));
+                    process::Command({"replace", wait.node.value(), "--by", "NODE"}));
       }
       return told(For::kDisk, "AZ ", wait.az.value(), " has no other node with room to replace ",
                   wait.node.value());

@@ -41,7 +41,7 @@ void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
     if (!is_paused) {
       status.problem = {"replica " + name + " is down",
                         "it needs a primary, and a host that runs no other replica",
-                        Command({"status"})};
+                        process::Command({"status"})};
     }
     for (const Candidate& one : candidates) {
       if (is_paused || !one.replica || one.replica->index != index) continue;

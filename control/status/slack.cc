@@ -153,9 +153,9 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
 
 ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
                          const std::function<bool(const ClusterPicture&)>& acceptable,
-                         Millis timeout) {
-  constexpr Millis kPollEvery{200};
-  constexpr Millis kProgressEvery{2'000};
+                         process::Millis timeout) {
+  constexpr process::Millis kPollEvery{200};
+  constexpr process::Millis kProgressEvery{2'000};
   const auto begin = std::chrono::steady_clock::now();
   auto reported = begin;
   std::map<std::pair<std::string, uint64_t>, uint64_t> first_log_end;

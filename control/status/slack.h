@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/status/picture.h"
+#include "process/wait.h"
 
 namespace hexad::control {
 
@@ -71,9 +71,9 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
 // Copies are often behind for a moment after a restart or a creation. This looks again while such
 // copies are the only reason that `acceptable` is false. It returns the last picture, also after the
 // timeout or an interrupt. `acceptable` is also called with pictures in which they have caught up.
-inline constexpr Millis kCatchUpTimeout{12'000};
+inline constexpr process::Millis kCatchUpTimeout{12'000};
 ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
                          const std::function<bool(const ClusterPicture&)>& acceptable,
-                         Millis timeout = kCatchUpTimeout);
+                         process::Millis timeout = kCatchUpTimeout);
 
 }  // namespace hexad::control

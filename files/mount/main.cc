@@ -39,8 +39,8 @@
 #include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
-#include "process/tls/program_tls.h"
 #include "process/users/own_filter.h"
+#include "proto/tls/program_tls.h"
 #include "proto/version_text.h"
 
 namespace hexad::compute::files {
@@ -259,7 +259,7 @@ void AddNetworkFlags(CLI::App& app, Flags& flags) {
   app.add_option("--advertise", flags.addresses.advertise,
                  "Name or address of this host, for those requests (default: that of --listen)")
       ->type_name("HOST");
-  app.add_option("--tls", flags.open.tls_dir, process::kTlsFlagHelp)->type_name("DIR");
+  app.add_option("--tls", flags.open.tls_dir, proto::tls::kTlsFlagHelp)->type_name("DIR");
 }
 
 void AddFailoverFlags(CLI::App& app, Flags& flags) {

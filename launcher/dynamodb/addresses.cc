@@ -6,11 +6,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "compute/dynamodb/wire/access_keys.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -24,7 +24,7 @@ absl::StatusOr<std::pair<std::string, std::string>> AdminAccessKey(const Cluster
   for (const auto& [id, key] : keys.value_or(dynamodb::AccessKeys())) {
     if (key.On("*") == dynamodb::Permission::kWrite) return std::pair(id, key.secret);
   }
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat("cannot use ", dir.shown(), "/", kDynamodbKeysFile),
        keys.ok() ? "this command needs a key with: write *" : std::string(keys.status().message()),
        "correct it"});
@@ -34,10 +34,10 @@ absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir) {
   const ClusterRecord& record = dir.record();
   if (!record.dynamodb.empty()) return dynamodb::ApiAccess{{DynamodbAddressOf(record, kEndpoint)}};
   if (!ServesDynamodb(record)) {
-    return control::Refused({"the cluster in " + dir.shown() + " does not serve DynamoDB", "",
+    return process::Refused({"the cluster in " + dir.shown() + " does not serve DynamoDB", "",
                              record.on_hosts()
-                                 ? control::Command({"init", "--serve", "dynamodb:VOLUME"})
-                                 : control::Command({"dynamodb", "VOLUME"})});
+                                 ? process::Command({"init", "--serve", "dynamodb:VOLUME"})
+                                 : process::Command({"dynamodb", "VOLUME"})});
   }
   dynamodb::ApiAccess access{{}, dir.folder() + "/ca.crt"};
   for (const HostRecord& host : record.deployment.hosts)
@@ -49,9 +49,9 @@ absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir) {
 absl::StatusOr<dynamodb::ApiAccess> LiveDynamodbAccessOf(const ClusterDir& dir) {
   if (dir.record().dynamodb.empty() || dir.StateOf(kEndpoint) != ProcessState::kDown)
     return DynamodbAccessOf(dir);
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {"DynamoDB's endpoint in " + dir.shown() + " is down", "",
-                          control::Command({"up", "--dir", dir.shown()})});
+                          process::Command({"up", "--dir", dir.shown()})});
 }
 
 std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& process) {
@@ -74,7 +74,7 @@ absl::Status AssignDynamodbAddresses(ClusterRecord& record) {
     record.dynamodb.push_back({*next++, absl::StrCat("127.0.0.1:", port)});
   }
   if (next == lacking.end() || record.FindReplica(*next) != nullptr) return absl::OkStatus();
-  return control::Refused({"the cluster has no free port for DynamoDB",
+  return process::Refused({"the cluster has no free port for DynamoDB",
                            "its nodes and replicas use them all",
                            "remove a replica, or use a cluster with fewer nodes"});
 }

@@ -22,7 +22,7 @@ namespace hexad::launcher {
 namespace {
 
 constexpr uint32_t kTablesLevel = 3;
-constexpr control::Millis kTablesTimeout{20'000};
+constexpr process::Millis kTablesTimeout{20'000};
 
 // False if it is empty and can be formatted.
 absl::StatusOr<bool> HasTables(const Launcher& launcher, const std::string& volume) {
@@ -36,10 +36,10 @@ absl::StatusOr<bool> HasTables(const Launcher& launcher, const std::string& volu
     ASSIGN_OR_RETURN(const auto first, view.ReadPage(0, 0));
     if (first.data().starts_with(dynamodb::kTablesMagic)) return true;
   }
-  return control::Refused(
+  return process::Refused(
       {"volume " + volume + " cannot hold DynamoDB tables",
        is_empty ? "they need an unused volume with 8 KiB pages" : "it holds other data",
-       "choose a new name: " + control::Command({"dynamodb", "NAME"})});
+       "choose a new name: " + process::Command({"dynamodb", "NAME"})});
 }
 
 absl::Status FormatTables(Launcher& launcher, const std::string& volume) {
@@ -78,13 +78,13 @@ bool HoldsTables(const Launcher& launcher, const std::string& volume) {
 absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume) {
   RETURN_IF_ERROR(CheckVolumeName(volume));
   if (volume.starts_with(dynamodb::kBackupPrefix))
-    return control::Refused({"the name " + volume + " is reserved for a backup", "",
-                             control::Command({"clone", volume, "NAME"})});
+    return process::Refused({"the name " + volume + " is reserved for a backup", "",
+                             process::Command({"clone", volume, "NAME"})});
   ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   if (launcher.WriterState() != ProcessState::kUp) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
-        {"DynamoDB needs the compute, which does not run", "", control::Command({"up"})});
+        {"DynamoDB needs the compute, which does not run", "", process::Command({"up"})});
   }
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kTablesLevel, "DynamoDB"));
   RETURN_IF_ERROR(CheckIsNoGroup(launcher, volume));
@@ -109,7 +109,7 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   dynamodb::ApiClient client(access, volume, {.gives_up = launcher.options().interrupted});
   const absl::Status checked = client.CheckHealth().status();
   if (checked.ok()) return access.Url(client.address(), volume);
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          DynamodbProblem(record, std::string(checked.message())));
 }
 

@@ -8,14 +8,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/paste.h"
 #include "launcher/dynamodb/addresses.h"
+#include "process/messages/paste.h"
 
 namespace hexad::launcher {
 namespace {
 
 absl::StatusOr<nlohmann::json> ReadOverview(dynamodb::ApiAccess access, const std::string& address,
-                                            control::Millis timeout) {
+                                            process::Millis timeout) {
   access.addresses = {address};
   const auto body =
       dynamodb::ApiClient(std::move(access), "", {absl::FromChrono(timeout)}).CheckHealth();
@@ -41,7 +41,7 @@ control::TablesPicture DescribeTables(const std::string& volume, const std::stri
     if (json.contains("throttle") && json["throttle"] == true) tables.summary += ", throttled";
   } else {
     tables.problems.push_back({"DynamoDB cannot read volume " + volume, ErrorOf(json),
-                               control::Command({"logs", kCompute})});
+                               process::Command({"logs", kCompute})});
   }
   const bool has_job =
       !jobs.error.empty() ||
@@ -56,21 +56,21 @@ control::TablesPicture DescribeTables(const std::string& volume, const std::stri
 
 }  // namespace
 
-control::Story DynamodbProblem(const ClusterRecord& record, const std::string& why) {
+process::Story DynamodbProblem(const ClusterRecord& record, const std::string& why) {
   return {"DynamoDB fails its health check", why,
           record.dynamodb.empty()
               ? absl::StrCat("check that the host runs and has its newest bundle, that "
                              "its compute was restarted, and that port ",
                              record.deployment.dynamodb.port, " is open")
-              : control::Command({"up"})};
+              : process::Command({"up"})};
 }
 
-void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,
+void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
                      control::ClusterPicture& picture) {
   if (!ServesDynamodb(dir.record()) || picture.compute != ProcessState::kUp) return;
-  std::vector<control::Story>& problems = picture.dynamodb_problems;
+  std::vector<process::Story>& problems = picture.dynamodb_problems;
   const auto access = LiveDynamodbAccessOf(dir);
-  if (!access.ok()) return problems.push_back(control::StoryOf(access.status()));
+  if (!access.ok()) return problems.push_back(process::StoryOf(access.status()));
   std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
   for (const std::string& address : access->addresses)
     overviews[address] = std::async(std::launch::async, ReadOverview, *access, address, timeout);

@@ -3,15 +3,15 @@
 
 #include <string>
 
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/cluster_dir.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
-control::Story DynamodbProblem(const ClusterRecord& record, const std::string& why);
+process::Story DynamodbProblem(const ClusterRecord& record, const std::string& why);
 
-void AddTablesStatus(const ClusterDir& dir, control::Millis timeout,
+void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
                      control::ClusterPicture& picture);
 
 }  // namespace hexad::launcher

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/injected_faults.h"
+#include "control/injected_faults.h"
 
 namespace hexad::faults {
 

@@ -8,7 +8,7 @@
 #include <random>
 #include <string>
 
-#include "control/base/injected_faults.h"
+#include "control/injected_faults.h"
 
 namespace hexad::faults {
 

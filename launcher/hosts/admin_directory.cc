@@ -15,10 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "control/base/explain.h"
 #include "control/certs/authority.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/bundle.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
@@ -73,7 +73,7 @@ absl::StatusOr<std::string> LoadDynamodbKeys(const ClusterDir& dir) {
   RETURN_IF_ERROR(AdminAccessKey(dir).status());
   ASSIGN_OR_RETURN(std::string text, process::ReadFile(file));
   if (text.size() <= kMaxBundleBytes / 4) return text;
-  return control::WrongUsage(
+  return process::WrongUsage(
       {file + " is too large", "a bundle has room for 256 KiB", "remove keys"});
 }
 
@@ -99,7 +99,7 @@ absl::Status CreateMissingSecrets(const ClusterDir& dir, HostsPlan& plan) {
 absl::StatusOr<std::string> ReadSecret(const ClusterDir& dir, const std::string& name) {
   auto text = hexad::process::ReadFile(absl::StrCat(dir.folder(), "/", name));
   if (text.ok()) return text;
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("cannot read ", dir.shown(), "/", name), std::string(text.status().message()),
        "restore it from a backup, or replace the CA as docs/guides/security.md describes"});
@@ -122,7 +122,7 @@ absl::StatusOr<std::string> LoadPassword(const ClusterDir& dir) {
       std::ranges::all_of(*password, absl::ascii_isprint)) {
     return password;
   }
-  return control::WrongUsage({dir.shown() + "/password is invalid",
+  return process::WrongUsage({dir.shown() + "/password is invalid",
                               "it must be one line of 1 to 256 printable ASCII characters",
                               "correct it"});
 }
@@ -325,7 +325,7 @@ absl::StatusOr<HostsPlan> InitDirectory(const std::string& directory, const Init
 absl::StatusOr<int64_t> IssueClientCertificate(const ClusterDir& dir, Role role,
                                                const std::string& name, const std::string& out) {
   if (dir.tls_dir().empty()) {
-    return control::Refused({absl::StrCat("the cluster in ", dir.shown(), " does not use TLS"),
+    return process::Refused({absl::StrCat("the cluster in ", dir.shown(), " does not use TLS"),
                              "it is local, or was created with --insecure",
                              "connect without a certificate"});
   }

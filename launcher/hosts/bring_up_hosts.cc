@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "control/upgrade.h"
 #include "control/volume_role.h"
 #include "launcher/hosts/form_hosts.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/hosts/unreachable.h"
 #include "launcher/volumes.h"
+#include "process/wait.h"
 #include "proto/node_codec.h"
 
 namespace hexad::launcher {
@@ -22,10 +22,10 @@ namespace {
 
 using Descriptions = control::AdminClient::Descriptions;
 
-constexpr control::Millis kHostCallTimeout{5'000};
-constexpr control::Millis kFoundersTimeout{30'000};
-constexpr control::Millis kNodesTimeout{5'000};  // a formed cluster works without some of them
-constexpr control::Millis kWriterTimeout{60'000};
+constexpr process::Millis kHostCallTimeout{5'000};
+constexpr process::Millis kFoundersTimeout{30'000};
+constexpr process::Millis kNodesTimeout{5'000};  // a formed cluster works without some of them
+constexpr process::Millis kWriterTimeout{60'000};
 
 ProcessNames SilentNodes(const ClusterRecord& record, const Descriptions& nodes) {
   ProcessNames silent;
@@ -38,12 +38,12 @@ ProcessNames SilentNodes(const ClusterRecord& record, const Descriptions& nodes)
 // `hexad join` returns before its nodes listen.
 absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
   const ClusterRecord& record = launcher.record();
-  const control::Millis timeout =
+  const process::Millis timeout =
       record.forming == Forming::kFormed ? kNodesTimeout : kFoundersTimeout;
   const std::vector<bool> all(record.nodes.size(), true);
   Descriptions nodes;
   bool announced = false;
-  absl::Status waited = control::WaitUntil(
+  absl::Status waited = process::WaitUntil(
       {"the nodes", timeout, "", launcher.options().interrupted}, [&]() -> absl::StatusOr<bool> {
         nodes = launcher.client().DescribeNodes(all, false, kHostCallTimeout);
         const ProcessNames silent = SilentNodes(record, nodes);
@@ -53,8 +53,8 @@ absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
         return silent.empty();
       });
   if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
-  for (const control::Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
-    launcher.Add(control::Failed(absl::StatusCode::kUnavailable, story));
+  for (const process::Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
+    launcher.Add(process::Failed(absl::StatusCode::kUnavailable, story));
   }
   return nodes;
 }
@@ -71,7 +71,7 @@ absl::Status SendRoster(Launcher& launcher, const std::vector<size_t>& nodes, bo
 
 // Just after forming, all processes connect to each other at once, and some calls time out.
 absl::Status CreateDefaultVolume(const Launcher& launcher) {
-  const control::Millis timeout = launcher.troubles().empty() ? kFoundersTimeout : kNodesTimeout;
+  const process::Millis timeout = launcher.troubles().empty() ? kFoundersTimeout : kNodesTimeout;
   absl::Status made;
   const auto attempt = [&]() -> absl::StatusOr<bool> {
     const auto cluster = ConnectToNodes(launcher.dir());
@@ -80,7 +80,7 @@ absl::Status CreateDefaultVolume(const Launcher& launcher) {
     return !absl::IsUnavailable(made) && !absl::IsDeadlineExceeded(made);
   };
   const absl::Status waited =
-      control::WaitUntil({"a quorum", timeout, "", launcher.options().interrupted}, attempt);
+      process::WaitUntil({"a quorum", timeout, "", launcher.options().interrupted}, attempt);
   return absl::IsCancelled(waited) ? waited : made;
 }
 
@@ -129,10 +129,10 @@ absl::Status FormHosts(Launcher& launcher) {
     launcher.options().say(record.nodes[i].id + " joined with an empty disk");
   }
   for (const size_t i : plan->foreign) {
-    launcher.Add(control::Failed(absl::StatusCode::kFailedPrecondition,
+    launcher.Add(process::Failed(absl::StatusCode::kFailedPrecondition,
                                  {absl::StrCat("the node at ", record.nodes[i].address,
                                                " is not this cluster's ", record.nodes[i].id),
-                                  "", control::Command({"doctor"})}));
+                                  "", process::Command({"doctor"})}));
   }
   if (record.forming == Forming::kFormed) return absl::OkStatus();
   // With a roster, the directory has adopted a cluster that existed.
@@ -153,11 +153,11 @@ absl::Status AwaitHostComputes(Launcher& launcher) {
   std::vector<std::string> wanted = VolumesToOpen(launcher.record());
   std::string why;
   absl::Status waited =
-      control::WaitUntil({"a compute", kWriterTimeout, "", launcher.options().interrupted},
+      process::WaitUntil({"a compute", kWriterTimeout, "", launcher.options().interrupted},
                          [&] { return OpenVolumes(launcher, wanted, why); });
   if (!absl::IsDeadlineExceeded(waited)) return waited;
-  return control::Failed(absl::StatusCode::kUnavailable, {"the computes are not ready after 60 s",
-                                                          why, control::Command({"doctor"})});
+  return process::Failed(absl::StatusCode::kUnavailable, {"the computes are not ready after 60 s",
+                                                          why, process::Command({"doctor"})});
 }
 
 }  // namespace hexad::launcher

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 #include "quorum/base/checksum.h"
 
 namespace hexad::launcher {
@@ -64,7 +64,7 @@ absl::StatusOr<Manifest> ManifestFromJson(const nlohmann::json& from) {
   }
   manifest.renamed_from = from.value("renamed_from", "");
   if (from.contains("clones"))
-    control::ClonePolicyFields(control::JsonValue(&from["clones"], "clones"), manifest.clones);
+    control::ClonePolicyFields(process::JsonValue(&from["clones"], "clones"), manifest.clones);
   return manifest;
 }
 
@@ -105,7 +105,7 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
   for (const uint64_t id : manifest.lineage) out["lineage"].push_back(HexText(id));
   if (!manifest.renamed_from.empty()) out["renamed_from"] = manifest.renamed_from;
   out["clones"] =
-      nlohmann::json::parse(control::WriteJson(manifest.clones, control::ClonePolicyFields));
+      nlohmann::json::parse(process::WriteJson(manifest.clones, control::ClonePolicyFields));
   files[kManifestFile] = out.dump(2) + "\n";
   return WriteTar(files);
 }

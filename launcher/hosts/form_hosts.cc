@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "proto/node_codec.h"
 #include "quorum/base/check.h"
 
@@ -24,7 +24,7 @@ absl::Status AdoptRoster(const v1::NodeDescription& formed, ClusterRecord& recor
     return node != nullptr && node->az == seat.az.value();
   };
   if (!std::ranges::all_of(*roster, is_listed)) {
-    return control::Refused({formed.node() + " belongs to a cluster with other nodes or zones",
+    return process::Refused({formed.node() + " belongs to a cluster with other nodes or zones",
                              "its data directory was formed earlier, and is left as it is",
                              "run hexad init with that cluster's --hosts, or empty the directory"});
   }
@@ -49,25 +49,25 @@ absl::Status ChooseIdentity(const NodeResponses& nodes, uint64_t new_id, Cluster
   }
   record.cluster = new_id;
   if (missing.empty()) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {"cannot form the cluster without " + absl::StrJoin(missing, ", "),
                           "the first start needs all six founders",
-                          "run hexad join on each host, then: " + control::Command({"up"})});
+                          "run hexad join on each host, then: " + process::Command({"up"})});
 }
 
 absl::Status ForeignWhileForming(const NodeRecord& node, const v1::NodeDescription& said) {
   if (said.node() != node.id) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("the address of ", node.id, " leads to ", said.node()),
          absl::StrCat("the host at ", node.address, " has another host's bundle"),
          "run hexad join there with its own bundle and --force"});
   }
-  return control::Refused(
+  return process::Refused(
       {node.id + " belongs to another cluster",
        absl::StrCat("/var/lib/hexad/", node.id, " at ", node.address,
                     " was formed elsewhere, and is left as it is"),
        absl::StrCat("stop hexad-node@", node.id,
-                    ", move that directory away, start it, then: ", control::Command({"up"}))});
+                    ", move that directory away, start it, then: ", process::Command({"up"}))});
 }
 
 }  // namespace
@@ -83,10 +83,10 @@ absl::StatusOr<FormingPlan> PlanForming(const ClusterRecord& record, const NodeR
   }
   const auto responses = std::ranges::count_if(nodes, [](const auto& node) { return node.ok(); });
   if (record.forming != Forming::kFormed && responses < kFormingQuorum) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {"cannot finish forming the cluster", absl::StrCat("only ", responses, " nodes respond"),
-         control::Command({"doctor"})});
+         process::Command({"doctor"})});
   }
   const std::vector<quorum::RosterNode> roster = plan.record.Roster();
   for (size_t i = 0; i < nodes.size(); ++i) {

@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "process/value_syntax.h"
 #include "servers/engines/engine.h"
@@ -51,7 +51,7 @@ bool IsDnsLabel(const std::string& label) {
 
 absl::StatusOr<std::string> ParseHostName(const std::string& text, const char* example) {
   const auto invalid = [&](const std::string& why) {
-    return control::WrongUsage({ShownInput(text) + " is not a valid host", why, example});
+    return process::WrongUsage({ShownInput(text) + " is not a valid host", why, example});
   };
   const bool bracketed = text.size() > 2 && text.front() == '[' && text.back() == ']';
   auto address = CanonicalAddress(AF_INET6, bracketed ? text.substr(1, text.size() - 2) : text);
@@ -80,7 +80,7 @@ absl::StatusOr<HostRecord> ParseHostEntry(const std::string& entry) {
   const std::string zone = has_zone ? entry.substr(0, equals) : "";
   if (has_zone && (zone.empty() || zone.size() > kMaxZoneBytes || zone.front() == '-' ||
                    zone.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != zone.npos)) {
-    return control::WrongUsage({ShownInput(zone) + " is not a valid zone",
+    return process::WrongUsage({ShownInput(zone) + " is not a valid zone",
                                 "a zone is 1 to 32 characters of a-z, 0-9 and -", kHostsExample});
   }
   const auto name = ParseHostName(has_zone ? entry.substr(equals + 1) : entry, kHostsExample);
@@ -98,7 +98,7 @@ bool IsLoopbackHost(const HostRecord& host) {
 absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
   const std::vector<std::string> entries = process::SplitList(text);
   if (entries.size() > kMaxHosts) {
-    return control::WrongUsage({absl::StrCat("--hosts lists ", entries.size(), " hosts"),
+    return process::WrongUsage({absl::StrCat("--hosts lists ", entries.size(), " hosts"),
                                 absl::StrCat("the limit is ", kMaxHosts), ""});
   }
   std::vector<HostRecord> hosts;
@@ -107,14 +107,14 @@ absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
     const auto host = ParseHostEntry(entry);
     if (!host.ok()) return host.status();
     if (!seen.insert(absl::AsciiStrToLower(host->name)).second) {
-      return control::WrongUsage({absl::StrCat("--hosts lists ", host->name, " twice"),
+      return process::WrongUsage({absl::StrCat("--hosts lists ", host->name, " twice"),
                                   "a host belongs to one zone", kHostsExample});
     }
     hosts.push_back(*host);
   }
   const auto loopback = std::ranges::find_if(hosts, IsLoopbackHost);
   if (loopback != hosts.end() && !std::ranges::all_of(hosts, IsLoopbackHost)) {
-    return control::WrongUsage({loopback->name + " is a loopback address",
+    return process::WrongUsage({loopback->name + " is a loopback address",
                                 "the other hosts cannot connect to it",
                                 "use its name or public address"});
   }
@@ -125,7 +125,7 @@ absl::StatusOr<std::vector<std::string>> ParseServerNames(const std::string& tex
   std::vector<std::string> names;
   if (text != "none") names = process::SplitList(text);
   if (names.size() > kMaxHosts) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--server-names lists too many names", absl::StrCat("the limit is ", kMaxHosts), ""});
   }
   for (std::string& name : names) {
@@ -140,11 +140,11 @@ absl::StatusOr<std::map<std::string, std::string>> ParseRenames(const std::strin
   for (const std::string& entry : process::SplitList(text)) {
     const size_t equals = entry.find('=');
     if (equals == std::string::npos)
-      return control::WrongUsage({ShownInput(entry) + " is not OLD=NEW", "", kExample});
+      return process::WrongUsage({ShownInput(entry) + " is not OLD=NEW", "", kExample});
     ASSIGN_OR_RETURN(const std::string from, ParseHostName(entry.substr(0, equals), kExample));
     ASSIGN_OR_RETURN(const std::string to, ParseHostName(entry.substr(equals + 1), kExample));
     if (!renames.emplace(absl::AsciiStrToLower(from), to).second)
-      return control::WrongUsage({"--rename lists " + from + " twice", "", kExample});
+      return process::WrongUsage({"--rename lists " + from + " twice", "", kExample});
   }
   return renames;
 }
@@ -162,7 +162,7 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
                                                server.port >= 1024 && server.port <= 65535);
   const bool is_known = server.engine == "dynamodb" || FindEngine(server.engine) != nullptr;
   if (!is_known || parts.size() > 3 || !valid_port) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("--serve ", ShownInput(text), " is invalid"),
          "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb, mysql, redis or dynamodb, and a "
          "port from 1024 to 65535",

@@ -14,9 +14,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/machine/run_program.h"
+#include "process/messages/explain.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
@@ -47,14 +47,14 @@ absl::StatusOr<Bundle> LoadBundle(const std::string& path) {
   std::string archive(kMaxBundleBytes + 1, '\0');
   if (in) in.read(archive.data(), std::ssize(archive));
   if (!in.is_open() || in.bad()) {
-    return control::WrongUsage({"cannot read " + control::Quoted(path), std::strerror(errno),
+    return process::WrongUsage({"cannot read " + process::Quoted(path), std::strerror(errno),
                                 "copy this host's bundle from the directory of hexad init"});
   }
   archive.resize(static_cast<size_t>(in.gcount()));
   auto bundle = DecodeBundle(archive);
   if (bundle.ok()) return bundle;
-  return control::WrongUsage(
-      {control::Quoted(path) + " is not a valid bundle", std::string(bundle.status().message()),
+  return process::WrongUsage(
+      {process::Quoted(path) + " is not a valid bundle", std::string(bundle.status().message()),
        "copy it again from the directory of hexad init; nothing was changed"});
 }
 
@@ -94,42 +94,42 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
   // A new directory numbers its nodes anew, and would replace those that have data by empty ones.
   if (installed.ok() && installed->deployment != next.deployment &&
       NodeUnitsOf(*installed) != NodeUnitsOf(next)) {
-    return control::Refused(
-        {control::Quoted(request.bundle) + " belongs to another cluster, and has other nodes",
+    return process::Refused(
+        {process::Quoted(request.bundle) + " belongs to another cluster, and has other nodes",
          absl::StrCat("it would stop ", NodeUnitsOf(*installed), " and start ", NodeUnitsOf(next),
                       ", which --force does not allow"),
          "restore that cluster's cluster.json; to reuse this host, first retire it as "
          "docs/guides/deploy.md describes"});
   }
   if (request.force) return installed.ok() ? std::optional(*installed) : std::nullopt;
-  const std::string bundle = control::Quoted(request.bundle);
+  const std::string bundle = process::Quoted(request.bundle);
   const std::string force = absl::StrCat("; to install it anyway: hexad join ", bundle, " --force");
   if (!installed.ok()) {
-    return control::Refused({"cannot tell which cluster this host belongs to",
+    return process::Refused({"cannot tell which cluster this host belongs to",
                              absl::StrCat(file, ": ", installed.status().message()),
                              "check that the bundle is this host's" + force});
   }
   if (installed->deployment != next.deployment) {
-    return control::Refused({bundle + " belongs to another cluster",
+    return process::Refused({bundle + " belongs to another cluster",
                              "this host's processes would lose contact with their current cluster",
                              "use the bundle from that cluster's directory" + force});
   }
   const bool is_renamed =
       installed->host == next.renamed_from && NodeUnitsOf(*installed) == NodeUnitsOf(next);
   if (installed->host != next.host && !is_renamed) {
-    return control::Refused({absl::StrCat(bundle, " is for another host, ", next.host),
+    return process::Refused({absl::StrCat(bundle, " is for another host, ", next.host),
                              "this host joined as " + installed->host,
                              "use its own bundle" + force});
   }
   if (installed->serial > next.serial) {
-    return control::Refused(
+    return process::Refused(
         {bundle + " is older than the installed bundle",
          absl::StrCat("its serial is ", next.serial, ", and the installed one's is ",
                       installed->serial, "; ", DescribeChanges(*installed, next)),
          "copy the newest bundle" + force});
   }
   if (!next.MayDescendFrom(*installed)) {
-    return control::Refused(
+    return process::Refused(
         {bundle + " was made from an old copy of the cluster's directory",
          DescribeChanges(*installed, next),
          "use the newest copy, or repeat the options of hexad init that it missed" + force});
@@ -140,17 +140,17 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
 absl::Status RunTool(const std::vector<std::string>& argv, const std::string& next) {
   const ProgramResult result = RunProgram(argv);
   if (result.ok) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kInternal,
+  return process::Failed(absl::StatusCode::kInternal,
                          {absl::StrJoin(argv, " ") + " failed", result.text, next});
 }
 
 absl::Status CheckSystemdHost() {
   if (geteuid() != 0) {
-    return control::Refused({"hexad join needs root",
+    return process::Refused({"hexad join needs root",
                              "it writes /etc/hexad and enables systemd units", "run it with sudo"});
   }
   if (access("/run/systemd/system", F_OK) != 0) {
-    return control::Refused({"this host does not run systemd",
+    return process::Refused({"this host does not run systemd",
                              "hexad join starts its processes as units",
                              "to install only the files, add --root /"});
   }
@@ -167,7 +167,7 @@ absl::StatusOr<gid_t> EnsureServiceUser() {
   }
   const passwd* user = getpwnam(kServiceUser);
   if (user != nullptr) return user->pw_gid;
-  return control::Failed(absl::StatusCode::kInternal, {"the user hexad does not exist",
+  return process::Failed(absl::StatusCode::kInternal, {"the user hexad does not exist",
                                                        "useradd reported success", "join again"});
 }
 

@@ -10,9 +10,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "servers/engines/engine.h"
 #include "topology/address.h"
@@ -57,7 +57,7 @@ absl::StatusOr<ClusterRecord> PlanFounders(std::vector<HostRecord> hosts) {
   std::map<std::string, int> in_zone;
   for (const HostRecord& host : hosts) ++in_zone[host.az];
   if (in_zone.size() != kDefaultAzs || in_zone.contains("")) {
-    return control::WrongUsage({"--hosts does not describe three zones",
+    return process::WrongUsage({"--hosts does not describe three zones",
                                 "list exactly three hosts, or give each host one of three zones",
                                 "--hosts h1,h2,h3   or   --hosts a=h1,a=h2,b=h3,b=h4,c=h5,c=h6"});
   }
@@ -99,7 +99,7 @@ absl::Status RenameHosts(const std::string& list, HostsPlan& plan) {
     const HostRecord* host = FindHost(before, from);
     if (host == nullptr || FindHost(before, to) != nullptr ||
         FindHost(plan.record.deployment.hosts, to) != nullptr) {
-      return control::WrongUsage({absl::StrCat("cannot rename ", from, " to ", to),
+      return process::WrongUsage({absl::StrCat("cannot rename ", from, " to ", to),
                                   host == nullptr ? "there is no such host" : "that name is taken",
                                   "the current list is " + FormatHostList(before)});
     }
@@ -118,12 +118,12 @@ absl::Status ReplaceHost(const HostRecord& leaving, std::vector<HostRecord>& com
   const auto replacement = std::ranges::find_if(coming, fits);
   if (replacement == coming.end()) {
     const std::string node = NodesOn(plan.record, leaving).front().id;
-    return control::Refused({absl::StrCat("--hosts omits ", leaving.name,
+    return process::Refused({absl::StrCat("--hosts omits ", leaving.name,
                                           ", and no new host of zone ", leaving.az, " replaces it"),
                              "its nodes may hold copies and votes",
                              absl::StrCat("list it or a replacement; or retire each of its nodes: ",
-                                          control::Command({"node", "drain", node}), " && ",
-                                          control::Command({"node", "remove", node}))});
+                                          process::Command({"node", "drain", node}), " && ",
+                                          process::Command({"node", "remove", node}))});
   }
   MoveHost(leaving, {replacement->name, leaving.az, leaving.number}, plan);
   plan.replaced = leaving.name;
@@ -136,7 +136,7 @@ absl::Status AddToZone(const HostRecord& host, HostsPlan& plan) {
   const std::vector<HostRecord>& hosts = plan.record.deployment.hosts;
   const auto first = std::ranges::find(hosts, host.az, &HostRecord::az);
   if (first == hosts.end()) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("the new host ", host.name, " needs one of the cluster's zones"),
          "they are " + absl::StrJoin(plan.record.Azs(), ", "),
          absl::StrCat("write it as ", hosts.front().az, "=", host.name)});
@@ -155,13 +155,13 @@ absl::Status ChangeHosts(const std::vector<HostRecord>& wanted, HostsPlan& plan)
     if (known == nullptr) {
       coming.push_back(host);
     } else if (!host.az.empty() && host.az != known->az) {
-      return control::Refused({absl::StrCat(host.name, " cannot move to zone ", host.az),
+      return process::Refused({absl::StrCat(host.name, " cannot move to zone ", host.az),
                                absl::StrCat("its copies belong to zone ", known->az),
                                absl::StrCat("write it as ", known->az, "=", host.name)});
     }
   }
   if (leaving.size() > 1) {
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("--hosts omits ", FormatHostList(leaving)),
          "it must list all hosts, and only one can be replaced at a time",
          "the current list is " + FormatHostList(plan.record.deployment.hosts)});
@@ -191,25 +191,25 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
     if (known->engine == server.engine && (server.port == 0 || server.port == known->port)) {
       return absl::OkStatus();
     }
-    return control::Refused(
+    return process::Refused(
         {absl::StrCat("volume ", server.volume, " already has a server"),
          absl::StrCat("it was created as ", known->engine, " on port ", known->port),
          "to change the port: " +
-             control::Command({known->engine, server.volume, "--port", "PORT"})});
+             process::Command({known->engine, server.volume, "--port", "PORT"})});
   }
   if (std::ranges::count(AllProcesses(record), server.volume) != 0 ||
       std::ranges::count(record.deployment.dynamodb.volumes, server.volume) != 0 ||
       std::ranges::count(VolumesToOpen(record), server.volume) != 0) {
-    return control::WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
+    return process::WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
                                 "a process, or a volume of SQL or DynamoDB, has that name",
                                 "choose another one"});
   }
   if (servers.size() == kMaxHostedServers) {
-    return control::Refused(
+    return process::Refused(
         {"too many servers", absl::StrCat("the limit is ", kMaxHostedServers), ""});
   }
   if (server.port != 0 && IsPortInUse(server.port, record.deployment)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("port ", server.port, " is not available for ", server.volume),
          "Hexad or another server uses it", "choose another one"});
   }
@@ -231,13 +231,13 @@ absl::Status AddTables(const HostedServer& wanted, ClusterRecord& record) {
   const control::PortRange& clones = deployment.clone_ports;
   if (IsPortInUse(tables.port, deployment) ||
       (tables.port >= clones.first && tables.port <= clones.last)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("port ", tables.port, " is not available for DynamoDB"),
          "Hexad, a server or the clones use it", "--serve dynamodb:VOLUME:PORT"});
   }
   if (wanted.volume == record.volume ||
       std::ranges::count(deployment.servers, wanted.volume, &HostedServer::volume) != 0) {
-    return control::WrongUsage({"DynamoDB cannot use volume " + wanted.volume,
+    return process::WrongUsage({"DynamoDB cannot use volume " + wanted.volume,
                                 "it holds other data", "choose another name"});
   }
   if (std::ranges::count(tables.volumes, wanted.volume) == 0)
@@ -253,7 +253,7 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
     if (std::erase_if(record.deployment.servers, is_named) +
             std::erase(record.deployment.dynamodb.volumes, volume) ==
         0) {
-      return control::WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
+      return process::WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
     }
   }
   for (const std::string& text : request.serve) {
@@ -272,7 +272,7 @@ absl::Status AddPrograms(const std::string& text, Deployment& deployment) {
   const bool is_path =
       directory.starts_with('/') && std::ranges::all_of(directory, absl::ascii_isprint);
   if (FindEngine(engine) == nullptr || !(is_path || directory == kDefaultPrograms)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--bin is invalid", "it must be ENGINE=DIR with an absolute ASCII path, or ENGINE=default",
          "--bin postgres=/opt/postgresql-18/bin"});
   }
@@ -290,11 +290,11 @@ absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
   control::PortRange& ports = deployment.clone_ports;
   if (dash == std::string::npos || !absl::SimpleAtoi(text.substr(0, dash), &ports.first) ||
       !absl::SimpleAtoi(text.substr(dash + 1), &ports.last) || !ports.IsValid()) {
-    return control::WrongUsage({what, "it must be FIRST-LAST, within 1024 to 65535", example});
+    return process::WrongUsage({what, "it must be FIRST-LAST, within 1024 to 65535", example});
   }
   for (int port = ports.first; port <= ports.last; ++port) {
     if (IsPortInUse(port, {.hosts = {}, .servers = {}, .dynamodb = deployment.dynamodb}))
-      return control::WrongUsage({what, absl::StrCat("Hexad itself uses port ", port), example});
+      return process::WrongUsage({what, absl::StrCat("Hexad itself uses port ", port), example});
   }
   return absl::OkStatus();
 }
@@ -302,9 +302,9 @@ absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
 absl::StatusOr<HostsPlan> PlanNodes(const InitRequest& request, const ClusterRecord* before) {
   if (!request.hosts && before != nullptr) return HostsPlan{*before};
   if (!request.hosts) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"a new cluster needs --hosts", "",
-         control::Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
+         process::Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
   }
   const auto hosts = ParseHostList(*request.hosts);
   if (!hosts.ok()) return hosts.status();
@@ -348,12 +348,12 @@ ClusterRecord WithoutHostedNode(ClusterRecord record, const std::string& id) {
 
 absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRecord* before) {
   if (before != nullptr && !before->on_hosts()) {
-    return control::Refused({"this directory holds a local cluster",
+    return process::Refused({"this directory holds a local cluster",
                              "it cannot be moved to other hosts",
                              "choose another directory: --dir DIR"});
   }
   if (before != nullptr && request.insecure && !before->deployment.insecure) {
-    return control::Refused({"this cluster uses TLS, and --insecure cannot turn it off",
+    return process::Refused({"this cluster uses TLS, and --insecure cannot turn it off",
                              "processes with and without TLS cannot talk to each other",
                              "omit --insecure"});
   }

@@ -9,7 +9,7 @@
 namespace hexad::launcher {
 namespace {
 
-control::Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
+process::Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
                                const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
   const NodeRecord* node = record.FindNode(process);
   const std::string address = node != nullptr
@@ -19,12 +19,12 @@ control::Story DiagnoseProcess(const ClusterRecord& record, const std::string& p
   const absl::Status cause = credentials.ok()
                                  ? proto::tls::DiagnoseConnection(address, *credentials, server)
                                  : credentials.status();
-  control::Story story{process + " does not respond", std::string(cause.message()),
-                       control::Command({"logs", process})};
+  process::Story story{process + " does not respond", std::string(cause.message()),
+                       process::Command({"logs", process})};
   if (cause.ok()) {
     story.why = address + " accepts connections, but a request timed out";
   } else if (absl::IsFailedPrecondition(cause)) {
-    story.next = absl::StrCat("check the clocks; or run ", control::Command({"init"}),
+    story.next = absl::StrCat("check the clocks; or run ", process::Command({"init"}),
                               ", and hexad join with the host's new bundle");
   } else {
     story.next =
@@ -35,19 +35,19 @@ control::Story DiagnoseProcess(const ClusterRecord& record, const std::string& p
 
 }  // namespace
 
-std::vector<control::Story> ExplainUnreachable(const LocalCluster& local,
+std::vector<process::Story> ExplainUnreachable(const LocalCluster& local,
                                                const ProcessNames& processes) {
   const control::Cluster cluster = local.cluster();
-  std::vector<std::future<control::Story>> pending;
+  std::vector<std::future<process::Story>> pending;
   pending.reserve(processes.size());
   for (const std::string& process : processes) {
     pending.push_back(std::async(std::launch::async, [&local, &cluster, &process] {
       return DiagnoseProcess(local.record(), process, cluster.credentials());
     }));
   }
-  std::vector<control::Story> stories;
+  std::vector<process::Story> stories;
   stories.reserve(pending.size());
-  for (std::future<control::Story>& story : pending) stories.push_back(story.get());
+  for (std::future<process::Story>& story : pending) stories.push_back(story.get());
   return stories;
 }
 

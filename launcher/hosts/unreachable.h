@@ -3,14 +3,14 @@
 
 #include <vector>
 
-#include "control/base/explain.h"
 #include "launcher/local_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
 // One story for each of `processes`, from a new connection to it. All are tried at once, which takes a
 // few seconds at most, plus the name lookups.
-std::vector<control::Story> ExplainUnreachable(const LocalCluster& local,
+std::vector<process::Story> ExplainUnreachable(const LocalCluster& local,
                                                const ProcessNames& processes);
 
 }  // namespace hexad::launcher

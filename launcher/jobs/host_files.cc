@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
-#include "control/base/host_commands.h"
 #include "launcher/dynamodb/addresses.h"
+#include "process/messages/explain.h"
+#include "process/messages/host_commands.h"
 
 namespace hexad::launcher {
 namespace {
@@ -73,7 +73,7 @@ std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
 }
 
 // The chart mounts one Secret for each directory.
-std::vector<std::string> SecretCommands(const control::JobSpec& spec, const control::Pod& pod) {
+std::vector<std::string> SecretCommands(const control::JobSpec& spec, const process::Pod& pod) {
   std::map<std::string, std::string> directories;
   for (const HostFile& file : HostFilesOf(spec)) {
     const std::filesystem::path path = file.to;
@@ -131,22 +131,22 @@ absl::Status CheckHostFiles(const control::JobSpec& spec, const std::string& dir
 
 std::vector<std::string> CopyCommands(const control::JobSpec& spec,
                                       const std::vector<std::string>& hosts) {
-  if (const auto pod = control::PodOf(hosts.empty() ? "" : hosts.front()))
+  if (const auto pod = process::PodOf(hosts.empty() ? "" : hosts.front()))
     return SecretCommands(spec, *pod);
   std::vector<std::string> commands;
   if (const control::MirrorSpec* mirror = spec.mirror()) {
     for (const control::Peer& peer : mirror->peers) {
       if (!IsAdminDirectory(peer)) continue;
       commands.push_back(
-          control::Command({"cert", "writer", "mirror", "--out",
+          process::Command({"cert", "writer", "mirror", "--out",
                             PeerCertificateDirectory(spec, peer), "--dir", peer.path}));
     }
   }
   for (const std::string& host : hosts) {
     for (const HostFile& file : HostFilesOf(spec)) {
-      commands.push_back(absl::StrCat("ssh ", control::Quoted("root@" + host),
+      commands.push_back(absl::StrCat("ssh ", process::Quoted("root@" + host),
                                       " install -D -m 600 /dev/stdin ", kHostJobFiles, "/", file.to,
-                                      " < ", control::Quoted(file.from)));
+                                      " < ", process::Quoted(file.from)));
     }
   }
   return commands;

@@ -14,13 +14,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/io/clocks.h"
-#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/directory_identity.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/starter.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "replication/follow/grpc/grpc_site.h"
 
@@ -36,11 +36,11 @@ using control::JobStatus;
 
 constexpr uint32_t kJobsLevel = 2;
 constexpr Duration kSiteTimeout = Duration::Seconds(5);
-constexpr control::Millis kJobLookEvery{50};
-constexpr control::Millis kTakeoverTimeout{20'000};
-constexpr control::Millis kFirstReportsTimeout{5'000};
+constexpr process::Millis kJobLookEvery{50};
+constexpr process::Millis kTakeoverTimeout{20'000};
+constexpr process::Millis kFirstReportsTimeout{5'000};
 // After one host has said that it lacks a job's files, another that has them takes over sooner.
-constexpr control::Millis kOtherHostsTimeout{3'000};
+constexpr process::Millis kOtherHostsTimeout{3'000};
 
 bool Exists(const fs::path& path) {
   std::error_code error;
@@ -50,7 +50,7 @@ bool Exists(const fs::path& path) {
 // The name of the directory or file, or of its parent if that says more.
 std::string LabelOf(const fs::path& path) {
   const bool is_default =
-      path.filename() == control::kDefaultFolder || path.filename() == "topology.toml";
+      path.filename() == process::kDefaultFolder || path.filename() == "topology.toml";
   std::string label =
       absl::AsciiStrToLower((is_default ? path.parent_path() : path).stem().string());
   std::ranges::replace_if(
@@ -135,11 +135,11 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
   auto nodes = cluster->ConnectNodes();
   // The suggested command is for the cluster of --dir, which may be another one.
   if (absl::IsUnavailable(nodes.status())) {
-    const control::Story story = control::StoryOf(nodes.status());
+    const process::Story story = process::StoryOf(nodes.status());
     const bool is_named = story.why.empty();
-    return control::Failed(absl::StatusCode::kUnavailable,
+    return process::Failed(absl::StatusCode::kUnavailable,
                            {is_named ? story.what : "cannot reach the storage nodes of " + shown,
-                            story.why, dir ? control::Command({"up", "--dir", shown}) : ""});
+                            story.why, dir ? process::Command({"up", "--dir", shown}) : ""});
   }
   if (!nodes.ok()) return nodes.status();
   absl::Status level = control::RequireLevel(*cluster, kJobsLevel, "a backup or a mirror");
@@ -163,12 +163,12 @@ absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
   if (!is_copy.ok() || !*is_copy) return is_copy.status();
   std::vector<std::string> stop = spec.id().StopWords();
   stop.insert(stop.end(), {"--dir", dir_->shown()});
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("the ", spec.id().text(), " belongs to another directory"),
        absl::StrCat(dir_->shown(), " is a copy, and must not touch the original's ",
                     spec.backup() != nullptr ? "series" : "peers"),
-       "remove the job from the copy: " + control::Command(stop)});
+       "remove the job from the copy: " + process::Command(stop)});
 }
 
 absl::StatusOr<JobSpec> JobCluster::Read(const JobId& id) const {
@@ -200,10 +200,10 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   const bool is_unable = report != nullptr && report->phase == JobPhase::kUnable;
   const std::string what = absl::StrCat("the ", job.id.text(), " is registered, but does not run");
   if (is_local()) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
-        {what, is_unable ? control::StoryOf(absl::UnknownError(report->error)).what : "",
-         control::Command({"logs", kRunner, "--dir", dir_->shown()})});
+        {what, is_unable ? process::StoryOf(absl::UnknownError(report->error)).what : "",
+         process::Command({"logs", kRunner, "--dir", dir_->shown()})});
   }
   std::vector<std::string> hosts;
   if (dir_) {
@@ -211,11 +211,11 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   }
   if (hosts.empty()) hosts.emplace_back("HOST");
   std::vector<std::string> steps = CopyCommands(*job.spec, hosts);
-  for (size_t i = 0; i < hosts.size() && !is_unable && !control::PodOf(hosts[i]); ++i) {
-    steps.push_back(absl::StrCat("ssh ", control::Quoted("root@" + hosts[i]),
+  for (size_t i = 0; i < hosts.size() && !is_unable && !process::PodOf(hosts[i]); ++i) {
+    steps.push_back(absl::StrCat("ssh ", process::Quoted("root@" + hosts[i]),
                                  " systemctl enable --now hexad-runner"));
   }
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {what,
        is_unable ? absl::StrCat(report->runner, ": ", report->error) : "no runner has taken it",
@@ -230,12 +230,12 @@ absl::Status JobCluster::EnsureRunner() const {
 
 absl::Status JobCluster::EnsureRunning(const JobId& id) const {
   RETURN_IF_ERROR(EnsureRunner());
-  const control::Wait wait{"a runner to take the " + id.text(), 2 * kTakeoverTimeout,
-                           control::Command({"doctor"}), options_.interrupted};
+  const process::Wait wait{"a runner to take the " + id.text(), 2 * kTakeoverTimeout,
+                           process::Command({"doctor"}), options_.interrupted};
   return Await(id, wait, [](const JobReport&) { return true; }).status();
 }
 
-absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait& wait,
+absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const process::Wait& wait,
                                             const ReportTest& done) const {
   using Clock = std::chrono::steady_clock;
   JobReport result;
@@ -253,14 +253,14 @@ absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait
       return Clock::now() < give_up_at ? absl::StatusOr<bool>(false) : NotRunning(*job);
     }
     if (report->phase == JobPhase::kEnded) {
-      return control::Failed(absl::StatusCode::kNotFound,
+      return process::Failed(absl::StatusCode::kNotFound,
                              {absl::StrCat("the ", id.text(), " has ended"), report->error, ""});
     }
     give_up_at = Clock::now() + kTakeoverTimeout;
     result = *report;
     return done(result);
   };
-  absl::Status waited = control::WaitUntil(wait, [&] {
+  absl::Status waited = process::WaitUntil(wait, [&] {
     absl::StatusOr<bool> is_done = look();
     if (is_done.ok() && !*is_done) std::this_thread::sleep_for(kJobLookEvery);
     return is_done;
@@ -274,9 +274,9 @@ absl::Status JobCluster::Stop(const JobId& id, std::optional<TimelineId> timelin
   if (!known.ok() && !absl::IsDataLoss(known)) return known;
   absl::Status status = registers_.Remove(id, timeline);
   if (!status.ok()) return status;
-  const control::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
-                           control::Command({"doctor"}), options_.interrupted};
-  status = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+  const process::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
+                           process::Command({"doctor"}), options_.interrupted};
+  status = process::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     const auto job = registers_.Look(id);
     if (!job.ok()) return job.status();
     if (!job->report.has_value() || job->spec.ok()) return true;  // or it was started again
@@ -338,7 +338,7 @@ absl::Status StartRunnerIfNeeded(Launcher& local) {
     return !jobs.ok() || std::ranges::all_of(*jobs, is_reported);
   };
   // The status that follows shows a job that takes longer.
-  const absl::Status waited = control::WaitUntil(
+  const absl::Status waited = process::WaitUntil(
       {"the runner", kFirstReportsTimeout, "", local.options().interrupted}, all_reported);
   return absl::IsCancelled(waited) ? waited : absl::OkStatus();
 }

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/cluster.h"
 #include "control/jobs/job_registers.h"
 #include "launcher/launcher.h"
+#include "process/wait.h"
 
 namespace hexad::follow {
 class Site;
@@ -54,7 +54,7 @@ class JobCluster {
   // Returns the first current report for which `done` is true; its error ends the wait too. It fails
   // if the job is removed or has ended, or if nobody runs it. It waits through other failures.
   using ReportTest = std::function<absl::StatusOr<bool>(const control::JobReport&)>;
-  absl::StatusOr<control::JobReport> Await(const control::JobId& id, const control::Wait& wait,
+  absl::StatusOr<control::JobReport> Await(const control::JobId& id, const process::Wait& wait,
                                            const ReportTest& done) const;
   // Removes the job, also a copied or damaged one, and waits until it has stopped. A backup first
   // stores its last commits. NOT_FOUND if there is none, or none for `timeline`.

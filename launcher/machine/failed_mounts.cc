@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
 #include "launcher/machine/folder_processes.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
@@ -27,8 +27,8 @@ std::vector<FailedMount> FailedMountsIn(const std::string& cluster_folder) {
 absl::Status ClearFailedMount(const FailedMount& mount) {
   absl::Status sent = Signal(mount.placeholder, SIGTERM);
   if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
-  return control::WaitUntil(
-      {absl::StrCat("the failed mount at ", mount.folder, " to exit"), control::Millis(5'000),
+  return process::WaitUntil(
+      {absl::StrCat("the failed mount at ", mount.folder, " to exit"), process::Millis(5'000),
        absl::StrCat("kill -9 ", mount.placeholder.pid)},
       [&]() -> absl::StatusOr<bool> { return StateOf(mount.placeholder) == ProcessState::kDown; });
 }

@@ -11,8 +11,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
+#include "process/messages/explain.h"
 #include "process/unique_fd.h"
 
 namespace hexad::launcher {
@@ -88,7 +88,7 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
 bool ServesAnotherFolder(pid_t pid, const std::vector<std::string>& arguments,
                          const std::string& folder) {
   if (fs::path(arguments.front()).filename() != "hexad") return false;
-  std::string own = control::kDefaultFolder;
+  std::string own = process::kDefaultFolder;
   for (size_t i = 1; i < arguments.size(); ++i) {
     if (arguments[i - 1] == "--dir") own = arguments[i];
     if (arguments[i].starts_with("--dir=")) own = arguments[i].substr(arguments[i].find('=') + 1);
@@ -163,7 +163,7 @@ absl::Status CheckNobodyUses(const std::string& data_folder) {
   holder.l_whence = SEEK_SET;
   const bool told = fcntl(file.get(), F_GETLK, &holder) == 0;
   if (!told || holder.l_type == F_UNLCK) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat(data_folder, " is in use by pid ", holder.l_pid), "nothing of it was deleted",
        holder.l_pid > 0 ? absl::StrCat("kill ", holder.l_pid) : "end the process that uses it"});

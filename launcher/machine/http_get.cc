@@ -6,7 +6,7 @@
 
 namespace hexad::launcher {
 
-std::string HttpGet(const std::string& path, int port, control::Millis timeout) {
+std::string HttpGet(const std::string& path, int port, process::Millis timeout) {
   constexpr size_t kMaxBytes = size_t{1} << 20;
   const process::UniqueFd peer = process::ConnectTcp(process::LoopbackAddress(port), {timeout});
   const std::string request = "GET " + path + " HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n";

@@ -3,11 +3,11 @@
 
 #include <string>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
 // With its status line and headers; empty after an error. The timeout applies to each system call.
-std::string HttpGet(const std::string& path, int port, control::Millis timeout);
+std::string HttpGet(const std::string& path, int port, process::Millis timeout);
 
 }  // namespace hexad::launcher

@@ -16,8 +16,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
 #include "launcher/machine/process.h"
+#include "process/messages/explain.h"
 #include "process/sockets.h"
 
 namespace hexad::launcher {
@@ -61,12 +61,12 @@ bool Claim(int block, const std::string& folder) {
 std::string ExtraBlocksFile(const std::string& folder) { return folder + "/port-blocks"; }
 
 absl::Status NoFreeBlock() {
-  return control::Failed(absl::StatusCode::kResourceExhausted,
+  return process::Failed(absl::StatusCode::kResourceExhausted,
                          {"no free block of ports on 127.0.0.1",
                           absl::StrCat("every block from ", kFirstBlock, " to ", kLastBlock,
                                        " is in use or claimed in ", ClaimsFolder()),
                           absl::StrCat("delete clusters that nobody needs: ",
-                                       control::Command({"down", "--wipe", "--dir", "FOLDER"}))});
+                                       process::Command({"down", "--wipe", "--dir", "FOLDER"}))});
 }
 
 bool WholeBlockFree(int block) {

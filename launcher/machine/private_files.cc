@@ -8,7 +8,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -21,9 +21,9 @@ absl::Status RestrictToOwner(const std::string& path) {
     return absl::OkStatus();
   }
   const std::string why = std::strerror(errno);
-  return control::Failed(absl::StatusCode::kPermissionDenied,
+  return process::Failed(absl::StatusCode::kPermissionDenied,
                          {absl::StrCat("cannot protect ", path, " from other users"), why,
-                          absl::StrCat("chmod go= ", control::Quoted(path))});
+                          absl::StrCat("chmod go= ", process::Quoted(path))});
 }
 
 }  // namespace

@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/spawn.h"
 #include "process/unique_fd.h"
@@ -96,7 +96,7 @@ std::vector<Spawned> RunInOneSession(const std::deque<process::SpawnPlan>& plans
 
 absl::StatusOr<ProcessIdentity> IdentityOf(const SpawnOptions& options, Spawned spawned) {
   if (spawned.error != 0) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kInternal,
         {absl::StrCat("cannot start ", options.argv[0]), std::strerror(spawned.error),
          "build Hexad (cluster-scripts/build), or install it again"});

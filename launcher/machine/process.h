@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/processes.h"
+#include "control/processes.h"
 
 namespace hexad::launcher {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/callers.h"
 #include "control/servers/manager_report.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -28,7 +28,7 @@ std::string StopWritersCommand(const Deployment& deployment) {
 }  // namespace
 
 absl::Status CheckHostWritersStopped(const LocalCluster& local) {
-  constexpr control::Millis kTimeout{2'000};
+  constexpr process::Millis kTimeout{2'000};
   constexpr uint64_t kStoppedAfterMs = 3'000;  // a standby calls more often
   const control::Cluster cluster = local.cluster();
   std::set<std::string> running;
@@ -46,7 +46,7 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
     }
   }
   if (running.empty()) return absl::OkStatus();
-  return control::Refused({"writers must be stopped during a recovery",
+  return process::Refused({"writers must be stopped during a recovery",
                            "still running: " + absl::StrJoin(running, ", "),
                            StopWritersCommand(local.record().deployment) +
                                "; also stop any other server or mount, then wait 3 s"});
@@ -58,12 +58,12 @@ absl::Status CheckHostNodesRun(const control::Plan& plan) {
     if (node.state == control::DiskState::kLost) lost.push_back(node.node.value());
   }
   if (lost.empty()) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {"every node must run during a recovery on hosts",
        absl::StrCat("no usable disk responds for ", absl::StrJoin(lost, ", ")),
        absl::StrCat("start them, with empty directories if their data is lost; to replace "
                     "a host, see ",
-                    control::Command({"init", "--help"}))});
+                    process::Command({"init", "--help"}))});
 }
 
 }  // namespace hexad::launcher

@@ -8,7 +8,6 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/recovery/plan_json.h"
@@ -19,14 +18,15 @@
 #include "launcher/recovery/hosts_guard.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kAskCompute{2'000};
-constexpr control::Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
+constexpr process::Millis kAskCompute{2'000};
+constexpr process::Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
 
 absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& file) {
   std::error_code error;
@@ -34,7 +34,7 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
   const auto text = process::ReadFile(file);
   auto plan = text.ok() ? control::ParsePlan(*text) : text.status();
   if (plan.ok()) return std::optional(*std::move(plan));
-  return control::Failed(plan.status().code(),
+  return process::Failed(plan.status().code(),
                          {"cannot read the plan of an unfinished recovery, " + file,
                           std::string(plan.status().message()),
                           "restore that file: only it records how far each volume is complete"});
@@ -71,15 +71,15 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
 }
 
 absl::Status NotFinished(const absl::Status& cause) {
-  const control::Story story = control::StoryOf(cause);
-  std::string next = "resume it: " + control::Command({"recover"});
+  const process::Story story = process::StoryOf(cause);
+  std::string next = "resume it: " + process::Command({"recover"});
   if (absl::IsCancelled(cause))
     return absl::CancelledError("the recovery is not finished; " + next);
   if (absl::IsResourceExhausted(cause)) {
     next = absl::StrCat("repair the node, or add a spare: ",
-                        control::Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);
+                        process::Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);
   }
-  return control::Failed(
+  return process::Failed(
       cause.code(), {"the recovery is not finished",
                      absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why), next});
 }
@@ -172,11 +172,11 @@ absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
   if (!host.ok()) return host.status();
   auto plan = control::PlanRecovery(*host, writers, unfinished);
   if (plan.ok()) return plan;
-  return control::Failed(
+  return process::Failed(
       plan.status().code(),
       {"cannot find out what the disks hold", std::string(plan.status().message()),
-       absl::IsUnimplemented(plan.status()) ? control::Command({"restart", "NODE"})
-                                            : control::Command({"recover"})});
+       absl::IsUnimplemented(plan.status()) ? process::Command({"restart", "NODE"})
+                                            : process::Command({"recover"})});
 }
 
 absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan) {
@@ -201,9 +201,9 @@ absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::P
   auto plan = PlanRecovery(launcher, writers, unfinished);
   if (!plan.ok()) return plan;
   if (control::IsWorse(*plan, agreed)) {
-    return control::Refused({"the cluster has changed since the plan was shown",
+    return process::Refused({"the cluster has changed since the plan was shown",
                              "writers were stopped, and no disk was changed",
-                             control::Command({"recover"})});
+                             process::Command({"recover"})});
   }
   if (launcher.record().on_hosts()) {
     if (absl::Status run = CheckHostNodesRun(*plan); !run.ok()) return run;

@@ -6,13 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/seat_planner.h"
-#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -25,7 +25,7 @@ constexpr int kMostSilentNodes = 3;
 absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   if (id.empty() || id.size() > kLongestNodeId || id.front() == '-' ||
       id.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("a node cannot be called '", id, "'"),
          absl::StrCat("an id is 1 to ", kLongestNodeId, " of a-z, 0-9 and -"), ""});
   }
@@ -42,7 +42,7 @@ absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   } else {
     return absl::OkStatus();
   }
-  return control::Refused({absl::StrCat("the id ", id, " is in use"), why, "choose another one"});
+  return process::Refused({absl::StrCat("the id ", id, " is in use"), why, "choose another one"});
 }
 
 bool IsPortTaken(const ClusterRecord& record, int port) {
@@ -71,13 +71,13 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
   const ClusterRecord& record = launcher.record();
   const std::vector<std::string> azs = record.Azs();
   if (std::ranges::count(azs, az) == 0) {
-    return control::Refused({absl::StrCat("the cluster has no AZ '", az, "'"),
+    return process::Refused({absl::StrCat("the cluster has no AZ '", az, "'"),
                              "AZs are chosen when a cluster is formed, and a copy stays in its AZ",
                              "one of " + absl::StrJoin(azs, ", ")});
   }
   for (const quorum::RosterNode& seat : record.Roster()) {
     if (seat.node.value() != id || seat.az.value() == az) continue;
-    return control::Refused({absl::StrCat("the id ", id, " belongs to AZ ", seat.az.value()),
+    return process::Refused({absl::StrCat("the id ", id, " belongs to AZ ", seat.az.value()),
                              "one of that zone's votes is named after it", "choose another one"});
   }
   for (int slot = 0; slot < kMaxLocalNodes && std::ssize(record.nodes) < kMaxLocalNodes; ++slot) {
@@ -91,10 +91,10 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
                       .metrics = absl::StrCat("127.0.0.1:", metrics),
                       .added = slot + 1};
   }
-  return control::Refused(
+  return process::Refused(
       {"there are no ports for another node",
        absl::StrCat("a cluster on one machine has ", kMaxLocalNodes, " at most"),
-       "remove one: " + control::Command({"node", "remove", "ID"})});
+       "remove one: " + process::Command({"node", "remove", "ID"})});
 }
 
 absl::Status AddNode(Launcher& launcher, const NodeRecord& node) {
@@ -111,19 +111,19 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
     return pg.membership.IndexOf(NodeId(node.id)).has_value();
   });
   if (held > 0) {
-    return control::Refused({absl::StrCat(node.id, " holds segments"),
+    return process::Refused({absl::StrCat(node.id, " holds segments"),
                              absl::StrCat(held, held == 1 ? " PG" : " PGs", " would lose a copy"),
-                             "move them first: " + control::Command({"node", "drain", node.id})});
+                             "move them first: " + process::Command({"node", "drain", node.id})});
   }
   if (const auto own = now.health.nodes.find(NodeId(node.id));
       own != now.health.nodes.end() && own->second.founder) {
-    const std::string drain = control::Command({"node", "drain", node.id});
-    return control::Refused(
+    const std::string drain = process::Command({"node", "drain", node.id});
+    return process::Refused(
         {absl::StrCat(node.id, " is a voter and cannot be removed"),
          absl::StrCat("its vote must first move to a node of AZ ", node.az, " that has none"),
          compute::HasMovableSeat(now.view, now.health, own->first)
              ? drain
-             : absl::StrCat(control::Command({"node", "add", "ID", "--az", node.az}), " && ",
+             : absl::StrCat(process::Command({"node", "add", "ID", "--az", node.az}), " && ",
                             drain)});
   }
   // Replaced nodes may be unreachable in any number, if every volume's PGs are accounted for.
@@ -133,9 +133,9 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
   }
   const auto silent = std::ssize(now.view.nodes) - std::ssize(now.view.reports);
   if (silent <= kMostSilentNodes) return absl::OkStatus();
-  return control::Refused({absl::StrCat(node.id, " may hold segments"),
+  return process::Refused({absl::StrCat(node.id, " may hold segments"),
                            absl::StrCat(silent, " nodes do not respond"),
-                           control::Command({"up"})});
+                           process::Command({"up"})});
 }
 
 absl::Status RemoveNode(Launcher& launcher, const std::string& id) {

@@ -3,9 +3,9 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/folder_processes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
@@ -16,7 +16,7 @@ absl::StatusOr<std::string> SetDataAside(const Launcher& launcher, const std::st
   std::error_code error;
   std::string aside = MoveStoreAside(folder, error);
   if (!error) return aside;
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {absl::StrCat("cannot move ", folder, " to ", aside), error.message(),
                           "move its files elsewhere by hand, and run the command again"});
 }

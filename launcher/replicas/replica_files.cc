@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "control/json/fields.h"
 #include "launcher/record_json.h"
+#include "process/json/fields.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
 
@@ -16,13 +16,13 @@ namespace {
 constexpr int64_t kReplicaReportLifetimeMs = 5'000;
 
 // A string with the text of pids/NAME.json. A damaged one stands for no process.
-void QuotedIdentity(control::JsonValue json, ProcessIdentity& identity) {
+void QuotedIdentity(process::JsonValue json, ProcessIdentity& identity) {
   std::string text = EncodeIdentity(identity);
   json.Bind(text);
   identity = DecodeIdentity(text).value_or(ProcessIdentity());
 }
 
-void ReplicaReportFields(control::JsonValue json, ReplicaReport& report) {
+void ReplicaReportFields(process::JsonValue json, ReplicaReport& report) {
   json.Field("supervisor", report.supervisor);
   json.Field("written_at_ms", report.written_at_ms);
   json.Field("state", report.state);
@@ -53,7 +53,7 @@ std::optional<ReplicaId> FindReplica(const ClusterDir& dir, const std::string& n
 // Without fsync: it is written twice a second, and means nothing after a reboot.
 absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
                                const ReplicaReport& report) {
-  const std::string text = control::WriteJson(report, ReplicaReportFields, {.indent = 1}) + "\n";
+  const std::string text = process::WriteJson(report, ReplicaReportFields, {.indent = 1}) + "\n";
   return process::WriteFileAtomically(ReplicaReportFile(dir, replica), text, {.sync = false});
 }
 
@@ -61,7 +61,7 @@ std::optional<ReplicaReport> LoadReplicaReport(const ClusterDir& dir, const Repl
   const auto supervisor = dir.Remembered(replica.supervisor());
   if (!supervisor || StateOf(*supervisor) == ProcessState::kDown) return std::nullopt;
   const std::string text = process::ReadFile(ReplicaReportFile(dir, replica)).value_or("");
-  const auto report = control::ReadJson(text, ReplicaReport(), ReplicaReportFields);
+  const auto report = process::ReadJson(text, ReplicaReport(), ReplicaReportFields);
   // The supervisor replaces a damaged one within a second.
   if (!report.ok() || report->supervisor != supervisor->pid) return std::nullopt;
   return *report;
@@ -80,14 +80,14 @@ control::ReplicaStatus StatusOfReplica(const ReplicaId& replica,
   const std::string what = "replica " + status.name + " is down";
   if (!report || now - report->written_at_ms > kReplicaReportLifetimeMs) {
     status.problem = {what, report ? "its supervisor does not report" : "it has no supervisor",
-                      control::Command({"restart", status.name})};
+                      process::Command({"restart", status.name})};
     return status;
   }
   status.problem = report->problem;
   if (!report->is_alive()) {
     if (report->state == "starting") status.state = report->state;
     if (report->is_routed())
-      status.problem = {what, "it has exited", control::Command({"logs", status.name})};
+      status.problem = {what, "it has exited", process::Command({"logs", status.name})};
     return status;
   }
   status.state = report->state;

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
 #include "launcher/machine/http_get.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "process/messages/explain.h"
 #include "servers/endpoint/link.h"
 
 namespace hexad::launcher {
@@ -53,42 +53,42 @@ control::ReplicaStatus SqlReplicaStatus(const ClusterDir& dir, const ComputeReco
   const ProcessState state = dir.StateOf(id);
   const auto process = dir.Remembered(id);
   if (state == ProcessState::kDown || !process) {
-    status.problem = {id + " is down", "", control::Command({"up"})};
+    status.problem = {id + " is down", "", process::Command({"up"})};
     return status;
   }
   status.pid = process->pid;
   if (report) status.lag_us = report->lag_us;
   if (state == ProcessState::kPaused) {
     status.state = "paused";
-    status.problem = {id + " is paused", "", control::Command({"resume", id})};
+    status.problem = {id + " is paused", "", process::Command({"resume", id})};
   } else if (report && report->serving) {
     status.state = "streaming";
   } else {
     status.state = status.lag_us ? "lagging" : "starting";
     status.problem = {id + " serves no reads",
                       report ? "it has not caught up with the volume" : "it does not respond",
-                      control::Command({"logs", id})};
+                      process::Command({"logs", id})};
   }
   return status;
 }
 
 // Empty if it has none.
-control::Story ReaderAddressProblem(const ClusterDir& dir) {
+process::Story ReaderAddressProblem(const ClusterDir& dir) {
   const bool runs = dir.StateOf(kEndpoint) == ProcessState::kUp;
   const auto report = runs ? endpoint::QueryEndpoint(dir.folder(), kCompute) : std::nullopt;
   if (report && report->problem.why.empty()) return {};
   return {"the replicas cannot be reached at " + dir.record().reader_sql,
           report ? report->problem.why : "the endpoint does not respond",
-          report ? control::Command({"down"}) + " && " + control::Command({"up"})
-                 : control::Command({"restart", kEndpoint})};
+          report ? process::Command({"down"}) + " && " + process::Command({"up"})
+                 : process::Command({"restart", kEndpoint})};
 }
 
 }  // namespace
 
 absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
   const auto invalid = [count](const std::string& why, int most) {
-    return control::WrongUsage({absl::StrCat("--replicas ", count, " is invalid"), why,
-                                control::Command({"up", "--replicas", absl::StrCat(most)})});
+    return process::WrongUsage({absl::StrCat("--replicas ", count, " is invalid"), why,
+                                process::Command({"up", "--replicas", absl::StrCat(most)})});
   };
   if (count < 0 || count > kMaxSqlReplicas) {
     return invalid(absl::StrCat("a cluster has 0 to ", kMaxSqlReplicas, " replicas"),
@@ -100,7 +100,7 @@ absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
   for (int i = static_cast<int>(record.replicas.size()); i < count; ++i) {
     const std::string id = absl::StrCat("replica-", i + 1);
     if (record.FindNode(id) != nullptr) {
-      return control::WrongUsage(
+      return process::WrongUsage(
           {"a replica cannot be called " + id, "a node of this cluster has that name", ""});
     }
     const auto slot = FreeReplicaSlot(record);
@@ -119,7 +119,7 @@ absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
 }
 
 std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const ComputeRecord& replica,
-                                                control::Millis timeout) {
+                                                process::Millis timeout) {
   const auto address = ParseAddress(replica.metrics);
   if (!address || dir.StateOf(replica.id) != ProcessState::kUp) return std::nullopt;
   const std::string page = HttpGet("/metrics", address->port, timeout);
@@ -133,7 +133,7 @@ std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const Com
 }
 
 std::vector<std::optional<SqlReplicaReport>> ProbeSqlReplicas(const ClusterDir& dir,
-                                                              control::Millis timeout) {
+                                                              process::Millis timeout) {
   std::vector<std::future<std::optional<SqlReplicaReport>>> probes;
   probes.reserve(dir.record().replicas.size());
   for (const ComputeRecord& replica : dir.record().replicas) {
@@ -149,19 +149,19 @@ std::vector<std::optional<SqlReplicaReport>> ProbeSqlReplicas(const ClusterDir& 
 
 absl::StatusOr<std::string> SqlReaderAddressOf(const ClusterDir& dir) {
   if (dir.record().replicas.empty()) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kNotFound,
-        {"this cluster has no SQL replica", "", control::Command({"up", "--replicas", "1"})});
+        {"this cluster has no SQL replica", "", process::Command({"up", "--replicas", "1"})});
   }
   for (const ComputeRecord& replica : dir.record().replicas) {
-    const auto report = ProbeSqlReplica(dir, replica, control::Millis(5'000));
+    const auto report = ProbeSqlReplica(dir, replica, process::Millis(5'000));
     if (report && report->serving) return replica.sql;
   }
-  return control::Failed(absl::StatusCode::kUnavailable,
-                         {"no replica serves reads", "", control::Command({"status"})});
+  return process::Failed(absl::StatusCode::kUnavailable,
+                         {"no replica serves reads", "", process::Command({"status"})});
 }
 
-void AddSqlReplicaStatus(const ClusterDir& dir, control::Millis timeout,
+void AddSqlReplicaStatus(const ClusterDir& dir, process::Millis timeout,
                          control::VolumePicture& volume) {
   const ClusterRecord& record = dir.record();
   if (volume.name != record.volume || record.replicas.empty()) return;

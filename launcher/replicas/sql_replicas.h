@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/cluster_dir.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
@@ -26,16 +26,16 @@ struct SqlReplicaReport {
 
 // Nothing unless it runs in this directory, has started, and responds in time.
 std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const ComputeRecord& replica,
-                                                control::Millis timeout);
+                                                process::Millis timeout);
 // All at once, in the order of the record.
 std::vector<std::optional<SqlReplicaReport>> ProbeSqlReplicas(const ClusterDir& dir,
-                                                              control::Millis timeout);
+                                                              process::Millis timeout);
 
 // The address of a replica that serves.
 absl::StatusOr<std::string> SqlReaderAddressOf(const ClusterDir& dir);
 
 // Does nothing unless `volume` is the main one.
-void AddSqlReplicaStatus(const ClusterDir& dir, control::Millis timeout,
+void AddSqlReplicaStatus(const ClusterDir& dir, process::Millis timeout,
                          control::VolumePicture& volume);
 
 }  // namespace hexad::launcher

@@ -115,7 +115,7 @@ class BranchReaper {
   absl::Status Drop(const VolumeEntry& branch) {
     process::UniqueFd lock;
     if (local_) {
-      ASSIGN_OR_RETURN(lock, LockBranch(*local_, branch.name, control::Millis(100)));
+      ASSIGN_OR_RETURN(lock, LockBranch(*local_, branch.name, process::Millis(100)));
     }
     const auto spec = control::ServerRegister(cluster(), branch.name).Read();
     if (absl::IsUnavailable(spec.status())) return spec.status();
@@ -134,7 +134,7 @@ class BranchReaper {
 
   // Returns whether that is done. `hexad up` would also do it.
   static bool RetryForget(Launcher& local, const std::string& name) {
-    const auto lock = LockBranch(local, name, control::Millis(100));
+    const auto lock = LockBranch(local, name, process::Millis(100));
     return lock.ok() && ForgetEarlierServer(local, name, AwaitsNothing).ok();
   }
 
@@ -182,7 +182,7 @@ void ReapBranches(const std::stop_token& stop, const RunnerOptions& options,
       if (stopped.Await(kInterval)) return;
     }
     if (std::exchange(last, status).code() != status.code())
-      RunnerLog("branches do not expire now: " + control::StoryOf(status).what);
+      RunnerLog("branches do not expire now: " + process::StoryOf(status).what);
   }
 }
 

@@ -9,11 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
-#include "control/base/explain.h"
 #include "control/server_register.h"
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "replication/mirror/mirror.h"
 #include "replication/mirror/role_changes.h"
@@ -69,7 +69,7 @@ class MirrorSites {
 };
 
 absl::Status AboutPeer(const control::Peer& peer, const absl::Status& status) {
-  const control::Story story = control::StoryOf(status);
+  const process::Story story = process::StoryOf(status);
   return {status.code(),
           absl::StrCat(peer.label, ": ", story.what, story.why.empty() ? "" : ": ", story.why)};
 }

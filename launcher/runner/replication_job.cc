@@ -13,10 +13,10 @@
 #include "compute/dynamodb/api/regions/membership.h"
 #include "compute/dynamodb/wire/access_keys.h"
 #include "compute/io/clocks.h"
-#include "control/base/paste.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/dynamodb/pairings.h"
 #include "launcher/runner/running_job.h"
+#include "process/messages/paste.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -155,7 +155,7 @@ class ReplicationJob final : public RunningJob {
     std::vector<std::string> words = {"dynamodb", "replicate", table,       "--remove",
                                       label,      "--volume",  spec_.volume};
     std::erase(words, "");
-    return control::Command(words);
+    return process::Command(words);
   }
 
   // The report shows the worst link.

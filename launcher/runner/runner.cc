@@ -12,7 +12,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
-#include "control/base/explain.h"
 #include "control/jobs/job_claim.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/runner/branch_reaper.h"
@@ -22,8 +21,9 @@
 #include "launcher/servers/file_lock.h"
 #include "launcher/starter.h"
 #include "process/log_rotation.h"
-#include "process/tls/program_tls.h"
+#include "process/messages/explain.h"
 #include "proto/caller.h"
+#include "proto/tls/program_tls.h"
 
 namespace hexad::launcher {
 namespace {
@@ -98,7 +98,7 @@ class Runner {
     connection_ = status;
     if (status.ok()) return kListEvery;
     // A cluster may stay at level 1 for months.
-    return control::ExitCodeOf(status) == control::ExitCode::kRefused ? kReconnectEvery * 5
+    return process::ExitCodeOf(status) == process::ExitCode::kRefused ? kReconnectEvery * 5
                                                                       : kReconnectEvery;
   }
 
@@ -276,20 +276,20 @@ class Runner {
 absl::Status LockRunner(FileLock& lock) {
   const auto locked = lock.TryAcquire();
   if (!locked.ok() || *locked) return locked.status();
-  return control::Refused({"another runner is running", "it holds " + lock.path(), ""});
+  return process::Refused({"another runner is running", "it holds " + lock.path(), ""});
 }
 
 }  // namespace
 
 absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& launcher) {
   // This process does not listen.
-  const auto tls = process::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0");
+  const auto tls = proto::tls::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0");
   if (!tls.ok()) return tls.status();
   if (const auto listed = topology::LoadTopology(options.topology); !listed.ok()) {
     return listed.status();
   }
   if (options.name.empty() || options.name == control::kLocalRunner) {
-    return control::WrongUsage({"a runner on a host cannot be called '" + options.name + "'", "",
+    return process::WrongUsage({"a runner on a host cannot be called '" + options.name + "'", "",
                                 "give --name this host's name"});
   }
   std::error_code error;

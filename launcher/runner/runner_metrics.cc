@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "compute/io/clocks.h"
-#include "metrics/add_sample.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/add_sample.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::launcher {
 namespace {

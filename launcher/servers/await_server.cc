@@ -23,9 +23,9 @@ class StartWatch {
     const std::string& volume = server.volume;
     const std::string who = absl::StrCat(engine_.title, " on volume ", volume);
     if (server.spec.stopped) {
-      return control::Failed(absl::StatusCode::kAborted,
+      return process::Failed(absl::StatusCode::kAborted,
                              {who + " was stopped by another command", server.error.what,
-                              control::Command({"doctor"})});
+                              process::Command({"doctor"})});
     }
     if (IsPaused(local_.dir(), volume)) return true;  // it has served, and was idle
     const Mount mount = DescribeMount(local_.dir(), volume);
@@ -35,7 +35,7 @@ class StartWatch {
       if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
       if (report.generation != server.spec.run_generation()) continue;
       if (report.phase == servers::ServerPhase::kFailed && is_down) {
-        return control::Failed(absl::StatusCode::kFailedPrecondition, report.failure);
+        return process::Failed(absl::StatusCode::kFailedPrecondition, report.failure);
       }
       if (report.phase == servers::ServerPhase::kServing && report.mount == mount.process.pid &&
           !is_down) {
@@ -45,10 +45,10 @@ class StartWatch {
     probe_.reset();
     unrouted_since_.reset();
     if (now - possible_ >= kGiveUpAfter) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kUnavailable,
           {who + " cannot start", "it lacks a supervisor, a write quorum or exclusive access",
-           control::Command({"doctor"})});
+           process::Command({"doctor"})});
     }
     if (now - told_ >= kSayEvery) {
       told_ = now;
@@ -61,24 +61,24 @@ class StartWatch {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr control::Millis kGiveUpAfter{10'000};
-  static constexpr control::Millis kSayEvery{5'000};
+  static constexpr process::Millis kGiveUpAfter{10'000};
+  static constexpr process::Millis kSayEvery{5'000};
 
   absl::StatusOr<bool> IsBehindEndpoint(const SavedServer& server) {
     const auto report = endpoint::QueryEndpoint(local_.dir().folder(), server.volume);
     if (report && report->is_known && !report->is_listening) {
       const auto& [what, why, next] = report->problem;
-      return control::Failed(absl::StatusCode::kUnavailable, {what, why, next});
+      return process::Failed(absl::StatusCode::kUnavailable, {what, why, next});
     }
     // Until then, a pool may still have a transaction on a replica from before a backtrack.
     const bool has_drained = report && report->draining == 0;
     if (has_drained && report->writer_generation == server.spec.run_generation()) return true;
     if (!unrouted_since_) unrouted_since_ = Clock::now();
     if (Clock::now() - *unrouted_since_ < kGiveUpAfter) return false;
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kDeadlineExceeded,
         {absl::StrCat(engine_.title, " runs, but not at ", server.address()),
-         "the endpoint does not lead to it", control::Command({"restart", kEndpoint})});
+         "the endpoint does not lead to it", process::Command({"restart", kEndpoint})});
   }
 
   // The server may have died since its supervisor's last probe.
@@ -118,9 +118,9 @@ absl::Status AwaitServer(const LocalCluster& local, const std::string& volume, p
   const auto engine = EngineOf(*server);
   if (!engine.ok()) return engine.status();
   StartWatch watch(local, **engine, earlier);
-  return control::WaitUntil(
+  return process::WaitUntil(
       {absl::StrCat((*engine)->title, " to accept connections at ", server->address()),
-       servers::SupervisorCore::kStartTimeout, control::Command({"logs", volume}),
+       servers::SupervisorCore::kStartTimeout, process::Command({"logs", volume}),
        local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         server = LoadServer(local.dir(), volume);

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "quorum/base/checksum.h"
 
@@ -14,7 +14,7 @@ namespace {
 
 // Each lock is one byte of an empty file, so nothing is left behind.
 absl::StatusOr<process::UniqueFd> LockByte(const LocalCluster& local, const std::string& name,
-                                           const std::string& suffix, control::Millis timeout) {
+                                           const std::string& suffix, process::Millis timeout) {
   const std::string path = local.dir().folder() + "/pids/branches.lock";
   process::UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!file.is_open()) return absl::ErrnoToStatus(errno, "cannot open " + path);
@@ -25,7 +25,7 @@ absl::StatusOr<process::UniqueFd> LockByte(const LocalCluster& local, const std:
   const std::string what = "another command that changes volume " + name;
   bool has_waited = false;
   RETURN_IF_ERROR(
-      control::WaitUntil({what, timeout, control::Command({"status"}), local.options().interrupted},
+      process::WaitUntil({what, timeout, process::Command({"status"}), local.options().interrupted},
                          [&]() -> absl::StatusOr<bool> {
                            if (fcntl(file.get(), F_OFD_SETLK, &range) == 0) return true;
                            if (errno != EAGAIN)
@@ -40,12 +40,12 @@ absl::StatusOr<process::UniqueFd> LockByte(const LocalCluster& local, const std:
 }  // namespace
 
 absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const std::string& name,
-                                             control::Millis timeout) {
+                                             process::Millis timeout) {
   return LockByte(local, name, "", timeout);
 }
 
 absl::StatusOr<process::UniqueFd> LockLeftovers(const LocalCluster& local, const std::string& name,
-                                                control::Millis timeout) {
+                                                process::Millis timeout) {
   return LockByte(local, name, "/leftovers", timeout);
 }
 

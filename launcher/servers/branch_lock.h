@@ -5,17 +5,17 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "process/unique_fd.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
 // Held until the result is closed. Other branches are not affected. DEADLINE_EXCEEDED after `timeout`.
 absl::StatusOr<process::UniqueFd> LockBranch(const LocalCluster& local, const std::string& name,
-                                             control::Millis timeout = std::chrono::minutes(15));
+                                             process::Millis timeout = std::chrono::minutes(15));
 // For leftovers.h. It may be taken while LockBranch is held, but not the other way round.
 absl::StatusOr<process::UniqueFd> LockLeftovers(const LocalCluster& local, const std::string& name,
-                                                control::Millis timeout);
+                                                process::Millis timeout);
 
 }  // namespace hexad::launcher

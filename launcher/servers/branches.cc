@@ -59,14 +59,14 @@ absl::Status CheckMayReset(const Launcher& launcher, const compute::VolumeEntry&
   RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), name));
   const std::string what = "cannot reset volume " + name;
   if (const auto mount = FindMount(launcher.dir(), name); mount && mount->serves.empty())
-    return control::Refused(
-        {what, "it is mounted at " + mount->folder, control::Command({"umount", name})});
+    return process::Refused(
+        {what, "it is mounted at " + mount->folder, process::Command({"umount", name})});
   ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
   ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
   for (const control::JobStatus& job : jobs) {
     if (job.id.volume != name || absl::IsNotFound(job.spec.status())) continue;
-    return control::Refused({what, absl::StrCat("it has a ", NameOf(job.id.kind)),
-                             control::Command(job.id.StopWords())});
+    return process::Refused({what, absl::StrCat("it has a ", NameOf(job.id.kind)),
+                             process::Command(job.id.StopWords())});
   }
   GuardChecks checks;
   checks.readers = VolumeReaders::Find(launcher.cluster(), &launcher.dir()).CheckNone(volume);
@@ -81,7 +81,7 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, flag));
   ASSIGN_OR_RETURN(const auto server, IfFound(FindServerSpec(launcher, parent)));
   if (!server || (!sql.empty() && server->engine == "redis")) {
-    return control::WrongUsage({flag + " does not apply to a clone of " + parent,
+    return process::WrongUsage({flag + " does not apply to a clone of " + parent,
                                 server ? "Redis runs no SQL" : "that volume has no database server",
                                 "omit " + flag});
   }
@@ -202,10 +202,10 @@ absl::Status CheckIsCloneOf(const Launcher& launcher, const compute::VolumeEntry
                             const compute::VolumeEntry& parent, bool resets) {
   const std::string what = absl::StrCat("volume ", volume.name, " is not a clone of ", parent.name);
   if (ParentNameOf(launcher, volume) != parent.name)
-    return control::Refused({what, "", "choose another name, or let --branch derive one"});
+    return process::Refused({what, "", "choose another name, or let --branch derive one"});
   if (resets || volume.policy.parent.empty() || volume.policy.IsCloneOf(parent.name, parent.policy))
     return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {what, "its parent was an earlier volume of that name", "to replace its data, add --reset"});
 }
 
@@ -243,23 +243,23 @@ absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequ
   if (!plan.existing) {
     if (plan.server && !plan.parent.policy.Owns(plan.server->cloning_from)) {
       const std::string& group = plan.server->shard.group;
-      return control::Refused({group + " is an unfinished clone of another group", "",
-                               control::Command({"volume", "drop", group})});
+      return process::Refused({group + " is an unfinished clone of another group", "",
+                               process::Command({"volume", "drop", group})});
     }
     if (!request.reset || request.if_missing || plan.server) return plan;
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {"there is no volume " + name + " to reset", "", "add --if-missing"});
   }
   if (!request.if_missing && !request.reset)
     return absl::AlreadyExistsError("volume " + name + " exists already");
   RETURN_IF_ERROR(CheckIsCloneOf(launcher, *plan.existing, plan.parent, request.reset));
   if (plan.server && plan.server->shard.exists() && !request.own.shard.exists())
-    return control::Refused(
+    return process::Refused(
         {"volume " + name + " is a shard of " + plan.server->shard.group, "", "name the group"});
   if (request.reset) {
     RETURN_IF_ERROR(CheckMayReset(launcher, *plan.existing, request.overrides));
   } else if (request.expire_ms > 0 && plan.existing->policy.parent.empty()) {
-    return control::Refused({"volume " + name + " cannot expire",
+    return process::Refused({"volume " + name + " cannot expire",
                              "an older release made it, and recorded none of its clones",
                              "add --reset"});
   }

@@ -96,7 +96,7 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::
   if (is_redis) condition = DiagnoseRedis(probe);
   const std::string who = absl::StrCat(engine.title, " on volume ", server.volume);
   const auto restart_with = [&](const char* option, const char* redis_option) {
-    return absl::StrCat(", or restart the server: ", control::Command({engine.name, server.volume}),
+    return absl::StrCat(", or restart the server: ", process::Command({engine.name, server.volume}),
                         " -- ", is_redis ? redis_option : option);
   };
   switch (condition) {
@@ -124,7 +124,7 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::
     case ServerCondition::kCannotPersist:
       return diagnosis.problems.push_back({who + " rejects writes",
                                            "it failed to write its snapshot or append-only file",
-                                           control::Command({"logs", server.volume})});
+                                           process::Command({"logs", server.volume})});
   }
 }
 
@@ -137,7 +137,7 @@ void AddPostgresFindings(const ClusterDir& dir, const Serving& serving,
     return diagnosis.notes.push_back({"the archiver, slots and pool of PostgreSQL on volume " +
                                           serving.volume + " were not checked",
                                       "its mount did not respond in time",
-                                      control::Command({"status"})});
+                                      process::Command({"status"})});
   }
   const control::ServerFindings found = inspection.get();
   diagnosis.problems.insert(diagnosis.problems.end(), found.problems.begin(), found.problems.end());

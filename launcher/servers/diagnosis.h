@@ -4,14 +4,14 @@
 
 #include <vector>
 
-#include "control/base/explain.h"
 #include "launcher/cluster_dir.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
 struct ServerDiagnosis {
-  std::vector<control::Story> problems;
-  std::vector<control::Story> notes;
+  std::vector<process::Story> problems;
+  std::vector<process::Story> notes;
 };
 
 // Covers the servers that are up. Blocks for a few seconds on each one that does not respond.

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/explain.h"
 #include "launcher/mounts.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -26,7 +26,7 @@ bool IsHexadsOwnReader(const std::string& name, const ClusterDir* dir) {
 }  // namespace
 
 VolumeReaders VolumeReaders::Find(const control::Cluster& cluster, const ClusterDir* dir) {
-  constexpr control::Millis kTimeout{5'000};
+  constexpr process::Millis kTimeout{5'000};
   VolumeReaders readers;
   std::vector<bool> asked;
   for (const topology::TopologyNode& node : cluster.spec().topology.nodes)
@@ -54,27 +54,27 @@ VolumeReaders VolumeReaders::Find(const control::Cluster& cluster, const Cluster
 
 absl::Status VolumeReaders::CheckNone(const compute::VolumeEntry& volume) const {
   if (const auto mount = mounts_.find(volume.name); mount != mounts_.end()) {
-    return control::Refused({absl::StrCat("its snapshot ", mount->second, " is mounted"), "",
-                             control::Command({"umount", mount->second})});
+    return process::Refused({absl::StrCat("its snapshot ", mount->second, " is mounted"), "",
+                             process::Command({"umount", mount->second})});
   }
   const auto found = timelines_.find(volume.timeline);
   const FirstPg pg = found == timelines_.end() ? FirstPg() : found->second;
   if (!pg.holders.empty()) {
-    return control::Refused({"it is read by " + absl::StrJoin(pg.holders, ", "), "",
+    return process::Refused({"it is read by " + absl::StrJoin(pg.holders, ", "), "",
                              "stop the reader (one that was killed counts for 30 s)"});
   }
   // A write quorum has each hold, so only as many unreachable members can hide one.
   const size_t write = volume.first_pg.write;
   if (unreachable_nodes_ < write || pg.responses + write > volume.first_pg.copies())
     return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
-      {"too few nodes respond to rule out a reader", "", control::Command({"status"})});
+      {"too few nodes respond to rule out a reader", "", process::Command({"status"})});
 }
 
 servers::GuardState GuardStateOf(const absl::Status& check) {
   if (check.ok()) return servers::GuardState::kClear;
-  return control::ExitCodeOf(check) == control::ExitCode::kRefused ? servers::GuardState::kObjects
+  return process::ExitCodeOf(check) == process::ExitCode::kRefused ? servers::GuardState::kObjects
                                                                    : servers::GuardState::kUnknown;
 }
 
@@ -94,7 +94,7 @@ absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,
   for (const servers::Guard guard : servers::BlockingGuards(facts, overrides)) {
     const absl::Status& check = *by_guard.at(static_cast<size_t>(guard));
     if (absl::IsCancelled(check)) return check;
-    const control::Story story = control::StoryOf(check);
+    const process::Story story = process::StoryOf(check);
     std::string reason = absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
     absl::StrAppend(&flags, " ", OverrideFlagOf(guard));
     if (std::ranges::count(reasons, reason) > 0) continue;
@@ -103,7 +103,7 @@ absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,
   }
   if (flags.empty()) return absl::OkStatus();
   steps.push_back(absl::StrCat(steps.empty() ? "" : "or, ", "to override, add", flags));
-  return control::Refused({what, absl::StrJoin(reasons, "; "), absl::StrJoin(steps, "; ")});
+  return process::Refused({what, absl::StrJoin(reasons, "; "), absl::StrJoin(steps, "; ")});
 }
 
 }  // namespace hexad::launcher

@@ -3,19 +3,19 @@
 #include <optional>
 
 #include "compute/engine.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
 absl::Status LeaseReturn::Send(const control::Connections& nodes, const std::string& volume,
                                ServerProcess& run) {
   absl::Status result;
-  const auto await = [&](control::Millis timeout) {
+  const auto await = [&](process::Millis timeout) {
     if (pending_.valid() && pending_.wait_for(timeout) == std::future_status::ready) {
       result.Update(pending_.get());
     }
   };
-  await(control::Millis(0));
+  await(process::Millis(0));
   const std::optional<EpochId> epoch = run.FinishedEpoch();
   if (pending_.valid() || !epoch) return result;
   pending_ = std::async(std::launch::async, [nodes, volume, epoch = *epoch]() -> absl::Status {

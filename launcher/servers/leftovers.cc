@@ -202,7 +202,7 @@ absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std:
 
 absl::Status BindServer(const VolumeEntry& volume, ServerSpec& before, ServerSpec& after) {
   if (!volume.policy.Owns(before.volume_id)) {
-    return control::Failed(absl::StatusCode::kAborted,
+    return process::Failed(absl::StatusCode::kAborted,
                            {"volume " + volume.name + " was dropped meanwhile",
                             "a new volume has its name", "repeat this command"});
   }

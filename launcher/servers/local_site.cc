@@ -40,8 +40,8 @@ using servers::ServerHealth;
 using servers::ServerObservation;
 using servers::ServerPhase;
 
-constexpr control::Millis kPortReleaseTimeout{1'000};
-constexpr control::Millis kEndpointRestartInterval{1'000};
+constexpr process::Millis kPortReleaseTimeout{1'000};
+constexpr process::Millis kEndpointRestartInterval{1'000};
 
 // Otherwise the console would show a restarted server as killed or paused until the next command.
 absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume) {
@@ -90,8 +90,8 @@ class LocalSite final : public servers::ServerSite {
     if (watch_ != nullptr && written == record_written_) return absl::OkStatus();
     record_written_ = written;
     if (!WorksIn(getpid(), dir().folder())) {
-      return control::Failed(absl::StatusCode::kNotFound, {dir().shown() + " was moved or deleted",
-                                                           "", control::Command({"up"})});
+      return process::Failed(absl::StatusCode::kNotFound, {dir().shown() + " was moved or deleted",
+                                                           "", process::Command({"up"})});
     }
     if (absl::Status reloaded = dir().Reload(); !reloaded.ok()) return reloaded;
     watch_ = std::make_unique<RegisterWatch>(control::ServerRegister(ZoneConnections(), volume_));
@@ -192,7 +192,7 @@ class LocalSite final : public servers::ServerSite {
         // Local mounts never race for the volume, so losing it during a start is a failure.
         .was_fenced = WasFenced(mount) && has_served_,
         .refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_)),
-        .cause = {"", why, control::Command({"logs", volume_})},
+        .cause = {"", why, process::Command({"logs", volume_})},
         .cause_of_failed_start = {"", why,
                                   NextAfterFailedStart(engine, volume_, server_.spec.use_reserve)}};
   }
@@ -202,7 +202,7 @@ class LocalSite final : public servers::ServerSite {
     process_.reset();
   }
 
-  void Announce(control::Story& story, Severity /*severity*/) override { Log(story.what); }
+  void Announce(process::Story& story, Severity /*severity*/) override { Log(story.what); }
 
   // The start check concerns mirrors, which a cluster without jobs does not have.
   bool IsPlainWake() {
@@ -298,7 +298,7 @@ class LocalSite final : public servers::ServerSite {
   endpoint::BackendLink link_;
   bool has_served_ = false;  // process_
   bool stops_after_drain_ = false;
-  control::Millis restart_endpoint_at_{};
+  process::Millis restart_endpoint_at_{};
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
   std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
@@ -306,8 +306,8 @@ class LocalSite final : public servers::ServerSite {
   LeaseReturn lease_return_;
   SupervisorReport report_;
   std::string published_;
-  control::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
-  control::Millis quiet_until_{};
+  process::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+  process::Millis quiet_until_{};
 };
 
 absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
@@ -317,9 +317,9 @@ absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const st
   if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
   auto server = SyncServer(local, volume);
   if (!absl::IsNotFound(server.status())) return server;
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat("volume ", volume, " has no database server"), "",
-                          "create one, for example: " + control::Command({"postgres", volume})});
+                          "create one, for example: " + process::Command({"postgres", volume})});
 }
 
 }  // namespace
@@ -328,8 +328,8 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   const ClusterDir& dir = local.dir();
   const std::string& volume = options.volume;
   if (!local.record().FindCompute(options.candidate)) {
-    return control::WrongUsage(
-        {"there is no compute " + options.candidate, "", control::Command({"status"})});
+    return process::WrongUsage(
+        {"there is no compute " + options.candidate, "", process::Command({"status"})});
   }
   const auto server =
       options.detached ? LoadServer(dir, volume) : FetchServerToSupervise(local, volume);
@@ -342,7 +342,7 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
     if (*locked) break;
     const std::string taken =
         absl::StrCat("volume ", volume, " already has a supervisor for ", options.candidate);
-    if (options.detached) return control::Refused({taken, "", control::Command({"status"})});
+    if (options.detached) return process::Refused({taken, "", process::Command({"status"})});
     if (first) local.options().say(taken + "; this one takes over if it exits");
     std::this_thread::sleep_for(kSteadyTick);
   }

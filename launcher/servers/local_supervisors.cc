@@ -49,14 +49,14 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   if (!spawned.ok()) return spawned.status();
   const std::string what =
       absl::StrCat("the supervisor of ", index == 0 ? "volume " : "replica ", log);
-  const std::string logs = control::Command({"logs", log});
-  return control::WaitUntil(
-      {what + " to start", control::Millis(20'000), logs, local.options().interrupted},
+  const std::string logs = process::Command({"logs", log});
+  return process::WaitUntil(
+      {what + " to start", process::Millis(20'000), logs, local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
         if (dir.StateOf(name) != ProcessState::kDown) return true;
         if (!gave_up) return false;
-        return control::Failed(absl::StatusCode::kAborted,
+        return process::Failed(absl::StatusCode::kAborted,
                                {what + " exited during startup", local.LastLogLines(log, 3), logs});
       });
 }
@@ -154,17 +154,17 @@ absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNa
 }
 
 absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
-  constexpr control::Millis kTimeout =
+  constexpr process::Millis kTimeout =
       servers::SupervisorCore::kStopTimeout + 2 * servers::SupervisorCore::kFlushTimeout;
   const auto overdue = std::chrono::steady_clock::now() + servers::SupervisorCore::kStopTimeout -
-                       control::Millis(1'000);
+                       process::Millis(1'000);
   std::vector<Mount> running = stop.mounts;
   const auto is_down = [](const ProcessIdentity& one) {
     return StateOf(one) == ProcessState::kDown;
   };
-  const control::Wait wait{"database servers to stop", kTimeout, control::Command({"doctor"}),
+  const process::Wait wait{"database servers to stop", kTimeout, process::Command({"doctor"}),
                            local.options().interrupted};
-  absl::Status stopped = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+  absl::Status stopped = process::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     const bool have_exited = std::ranges::all_of(stop.supervisors, is_down);
     std::erase_if(running, [&](const Mount& mount) {
       if (!is_down(mount.process)) {

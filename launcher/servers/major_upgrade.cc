@@ -17,7 +17,7 @@ namespace {
 
 absl::Status CheckMajorVersion(const std::string& engine, const std::string& version) {
   if (engine == "redis") {
-    return control::WrongUsage({"Redis needs no --upgrade", "a newer server reads the old data",
+    return process::WrongUsage({"Redis needs no --upgrade", "a newer server reads the old data",
                                 "install it and restart the server, or use --bin"});
   }
   const std::vector<std::string> numbers = absl::StrSplit(version, '.');
@@ -26,7 +26,7 @@ absl::Status CheckMajorVersion(const std::string& engine, const std::string& ver
   };
   if (numbers.size() == (engine == "postgres" ? 1U : 2U) && std::ranges::all_of(numbers, is_number))
     return absl::OkStatus();
-  return control::WrongUsage(
+  return process::WrongUsage(
       {"--upgrade needs a major version", "a minor version needs only a restart",
        engine == "postgres" ? "--upgrade 18" : "--upgrade 11.8, for example"});
 }
@@ -35,9 +35,9 @@ absl::StatusOr<uint64_t> FindLastCommit(const Launcher& launcher, const std::str
   auto view = control::VolumeView::Of(launcher.cluster(), name);
   const absl::StatusOr<Lsn> newest = view.ok() ? view->ConfirmNewest() : view.status();
   if (newest.ok()) return newest->value();
-  return control::Failed(newest.status().code(),
+  return process::Failed(newest.status().code(),
                          {"the server is stopped, but the upgrade has not begun",
-                          control::StoryOf(newest.status()).why, control::Command({"status"})});
+                          process::StoryOf(newest.status()).why, process::Command({"status"})});
 }
 
 // The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
@@ -82,14 +82,14 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   if (spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
     const absl::Status restarted = RestartOldVersion(launcher, plain, lsn);
     if (restarted.ok()) {
-      control::Story story = control::StoryOf(upgraded);
+      process::Story story = process::StoryOf(upgraded);
       story.what =
           "volume " + request.volume + " was not upgraded, and its old version serves again";
-      return control::Failed(upgraded.code(), story);
+      return process::Failed(upgraded.code(), story);
     }
     launcher.options().say(
         absl::StrCat(restarted.message(), "\nTo undo all of this command:  ",
-                     control::Command({"backtrack", request.volume, "--to", absl::StrCat(lsn)})));
+                     process::Command({"backtrack", request.volume, "--to", absl::StrCat(lsn)})));
   }
   return upgraded;
 }

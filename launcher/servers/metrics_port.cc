@@ -6,12 +6,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/server_ports.h"
+#include "process/wait.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -19,7 +19,7 @@ namespace {
 
 // Servers use the metrics ports of absent nodes, from this one down. Standbys use those above it.
 constexpr int kTopMetricsSlot = 29;
-constexpr control::Millis kMetricsLockTimeout{5'000};
+constexpr process::Millis kMetricsLockTimeout{5'000};
 
 std::string MetricsPortFile(const ClusterDir& dir, const std::string& volume) {
   return dir.server_folder(volume) + "/metrics-port";
@@ -59,7 +59,7 @@ absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& 
 
   FileLock lock(dir.folder() + "/pids/metrics-ports.lock");  // servers start concurrently
   absl::Status done =
-      control::WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
+      process::WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
                          [&] { return lock.TryAcquire(); });
   if (!done.ok()) return done;
   const std::set<int> taken = PortsOfOtherServers(dir, volume);

@@ -56,7 +56,7 @@ void RegisterWatch::RequireWriteQuorum(bool required) {
 void RegisterWatch::Run() {
   for (bool by_ballot = false;;) {
     const Clock::time_point next = Clock::now() + std::chrono::seconds(1);
-    const control::Millis asked_at = MonotonicMillis();
+    const process::Millis asked_at = MonotonicMillis();
     const auto spec = by_ballot ? source_.ReadByBallot() : source_.Read();
     // The local copy stands in for an empty or damaged register, until a command rewrites that.
     const bool responded =

@@ -72,10 +72,10 @@ void SignalIfRunning(const std::optional<ProcessIdentity>& target, int number) {
 absl::Status CheckInternalPortFree(const SavedServer& server) {
   const int port = server.spec.server_port();
   if (PortIsFree(port)) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
                           "the server listens on it, behind its endpoint",
-                          "move it: " + control::Command({server.spec.engine, server.volume})});
+                          "move it: " + process::Command({server.spec.engine, server.volume})});
 }
 
 ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shard) {
@@ -132,14 +132,14 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
 
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
   if (const Engine* engine = FindEngine(server.spec.engine)) return engine;
-  return control::Failed(absl::StatusCode::kUnimplemented,
+  return process::Failed(absl::StatusCode::kUnimplemented,
                          {"this version of Hexad does not support " + server.spec.engine, "",
                           "use the version that created volume " + server.volume});
 }
 
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs) {
   if (engine.IsInstalled(program_dirs)) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {engine.title + " is not installed", "it is not at " + engine.program,
                           engine.install + ", or name its directory with --bin"});
 }
@@ -147,11 +147,11 @@ absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>
 absl::Status CheckServerPortFree(const SavedServer& server) {
   const int port = server.spec.port;
   if (PortIsFree(port)) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)), "",
        "choose another one: " +
-           control::Command({server.spec.engine, server.volume, "--port", "PORT"})});
+           process::Command({server.spec.engine, server.volume, "--port", "PORT"})});
 }
 
 std::string ServerUser(const Engine& engine) {
@@ -239,7 +239,7 @@ absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
   if (result.ok) return absl::OkStatus();
   const Engine& engine = *FindEngine(spec.serves);
   RETURN_IF_ERROR(RecipeRefusal(engine, ServingOf(local.dir(), engine, server)));
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {"its recipe failed", result.text.substr(result.text.rfind('\n') + 1), ""});
 }

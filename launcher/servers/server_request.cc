@@ -9,9 +9,9 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   const bool never_started =
       old.port == 0 && old.options.empty();  // then the recipe checks the data
   if (old.engine != request.engine && !never_started) {
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {absl::StrCat("volume ", request.volume, " holds data of ", old.engine),
-                            "", control::Command({old.engine, request.volume})});
+                            "", process::Command({old.engine, request.volume})});
   }
   control::ServerSpec spec = old;
   spec.engine = request.engine;
@@ -40,15 +40,15 @@ absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerS
 
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {
-  const control::Story story = control::StoryOf(cause);
-  return control::Failed(
+  const process::Story story = process::StoryOf(cause);
+  return process::Failed(
       cause.code(),
       {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,
                     " does not start on it"),
        absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
        undo == 0 ? story.next
                  : "undo the backtrack: " +
-                       control::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
+                       process::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
 }
 
 }  // namespace hexad::launcher

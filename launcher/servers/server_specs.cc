@@ -18,8 +18,8 @@ absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
   if (!written.ok()) {
     local.options().say(absl::StrCat("the server settings of volume ", server.volume,
                                      " are saved on this machine only (",
-                                     control::StoryOf(written.status()).what,
-                                     "); to replicate them: ", control::Command({"up"})));
+                                     process::StoryOf(written.status()).what,
+                                     "); to replicate them: ", process::Command({"up"})));
     return absl::OkStatus();
   }
   if (*written == server.spec) return absl::OkStatus();

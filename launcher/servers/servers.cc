@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/micros_since.h"
 #include "control/volume_role.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
@@ -25,6 +24,7 @@
 #include "launcher/starter.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/micros_since.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
@@ -43,10 +43,10 @@ auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(f
 absl::Status CheckNotMountedByUser(const ClusterDir& dir, const std::string& volume) {
   const Mount mount = DescribeMount(dir, volume);
   if (mount.folder.empty() || !mount.serves.empty()) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {absl::StrCat("volume ", volume, " is mounted already"),
        absl::StrCat("at ", mount.folder, ", and its server needs exclusive access"),
-       control::Command({"umount", volume})});
+       process::Command({"umount", volume})});
 }
 
 // A new generation ends the backoff, and makes the earlier failure obsolete.
@@ -190,7 +190,7 @@ absl::Status AwaitChangedReplicas(const Launcher& launcher, const ServerChange& 
 }
 
 absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change,
-                              const control::Story& error) {
+                              const process::Story& error) {
   const std::string& volume = change.after.volume;
   bool restarts = false;
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
@@ -239,9 +239,9 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
   auto server = WithClusterLock(launcher, [&]() -> absl::StatusOr<SavedServer> {
     auto synced = SyncServer(launcher, volume);
     if (!synced.ok()) return synced;
-    absl::Status done = control::WaitUntil(
-        {"another start or backtrack of volume " + volume, control::Millis(10'000),
-         control::Command({"status"}), launcher.options().interrupted},
+    absl::Status done = process::WaitUntil(
+        {"another start or backtrack of volume " + volume, process::Millis(10'000),
+         process::Command({"status"}), launcher.options().interrupted},
         [&hold] { return hold.TryAcquire(); });
     done.Update(CheckNotMountedByUser(launcher.dir(), volume));
     const Mount mount = DescribeMount(launcher.dir(), volume);
@@ -284,7 +284,7 @@ absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& req
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&
       !absl::IsDeadlineExceeded(started)) {
-    const absl::Status undone = UndoServerChange(launcher, *change, control::StoryOf(started));
+    const absl::Status undone = UndoServerChange(launcher, *change, process::StoryOf(started));
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
   }
   return started;
@@ -295,9 +295,9 @@ absl::Status StopServer(Launcher& launcher, const std::string& engine, const std
     auto server = SyncServer(launcher, volume);
     if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
     if (!server.ok() || server->spec.engine != engine) {
-      return control::Failed(absl::StatusCode::kNotFound,
+      return process::Failed(absl::StatusCode::kNotFound,
                              {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                              control::Command({"status"})});
+                              process::Command({"status"})});
     }
     server->error = {};
     return CommitStop(launcher, *server);
@@ -355,7 +355,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
     if (const absl::Status role =
             started.ok() ? started : control::CheckPrimary(launcher.cluster(), volume);
         !role.ok()) {
-      const control::Story story = control::StoryOf(role);
+      const process::Story story = process::StoryOf(role);
       launcher.options().say(absl::StrCat(story.what, ": ", story.why,
                                           ". Its server stays down.  Next: ", story.next));
     } else if (!started.ok()) {
@@ -409,7 +409,7 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
     if (!server.ok()) return server.status();
     result.address = server->address();
     result.server = *std::move(server);
-    result.stop_us = control::MicrosSince(began);
+    result.stop_us = process::MicrosSince(began);
   }
   const auto answer = Backtrack(launcher, volume, target);
   absl::Status started;
@@ -420,7 +420,7 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
     if (answer.ok()) started = SaveServerRun(launcher.dir(), volume, run);
     hold.Release();
     started.Update(AwaitServer(launcher, volume));
-    result.start_us = control::MicrosSince(began);
+    result.start_us = process::MicrosSince(began);
     const auto report = endpoint::QueryEndpoint(launcher.dir().folder(), volume);
     if (report && report->is_known) {
       result.waited = report->waited;

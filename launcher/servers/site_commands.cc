@@ -34,10 +34,10 @@ absl::Status CheckLocalPaths(const ServerRequest& request) {
   const Engine& engine = *FindEngine(request.engine);
   if (directory.empty() || directory == kDefaultPrograms) return absl::OkStatus();
   if (directory.find_first_of("\n\"\\") != std::string::npos)
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--bin has a line break, a double quote or a backslash", "", "rename that directory"});
   if (!engine.ProgramIn(directory).empty()) return absl::OkStatus();
-  return control::WrongUsage(
+  return process::WrongUsage(
       {absl::StrCat(directory, " has no ", engine.title, " server"), "",
        "give --bin the directory of " + engine.program.substr(engine.program.rfind('/') + 1)});
 }
@@ -59,9 +59,9 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   const auto saved = FindServerSpec(launcher, request.volume);
   if (saved.ok() && AwaitsItsClone(*saved) &&
       absl::IsNotFound(control::FindVolume(launcher.cluster(), request.volume).status())) {
-    return control::Refused({"the clone " + request.volume + " is unfinished", "",
+    return process::Refused({"the clone " + request.volume + " is unfinished", "",
                              "repeat the command that began it, or: " +
-                                 control::Command({"volume", "drop", request.volume})});
+                                 process::Command({"volume", "drop", request.volume})});
   }
   for (const auto& [is_used, what] :
        {std::pair(!request.program_dir.empty(), "--bin"),
@@ -133,7 +133,7 @@ absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
     if (std::ranges::count(engine->in_a_clone, name, &Setting::name) > 0) continue;
     server.spec.options.push_back(reference);
     warnings.push_back(absl::StrCat("the backup lacks the value of the option ", name,
-                                    "; pass it again: ", control::Command({engine->name, volume}),
+                                    "; pass it again: ", process::Command({engine->name, volume}),
                                     " -- OPTION"));
   }
   ASSIGN_OR_RETURN(const auto left_out,

@@ -3,16 +3,16 @@
 
 #include <chrono>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "servers/supervisor.h"
 
 namespace hexad::launcher {
 
-inline constexpr control::Millis kSteadyTick = servers::Supervisor::kSteadyTick;
-inline constexpr control::Millis kTransitionTick = servers::Supervisor::kTransitionTick;
+inline constexpr process::Millis kSteadyTick = servers::Supervisor::kSteadyTick;
+inline constexpr process::Millis kTransitionTick = servers::Supervisor::kTransitionTick;
 
-inline control::Millis MonotonicMillis() {
-  return std::chrono::duration_cast<control::Millis>(
+inline process::Millis MonotonicMillis() {
+  return std::chrono::duration_cast<process::Millis>(
       std::chrono::steady_clock::now().time_since_epoch());
 }
 

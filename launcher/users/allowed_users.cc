@@ -30,9 +30,9 @@ std::set<std::string> EntriesOf(const AllowedUsers& allowed) {
   return entries;
 }
 
-control::Story ExplainRefusal(const process::Refusal& refusal, AllowedUsers allowed) {
+process::Story ExplainRefusal(const process::Refusal& refusal, AllowedUsers allowed) {
   const bool is_known = refusal.user != process::kUnknownUser;
-  control::Story story;
+  process::Story story;
   story.what = absl::StrCat(
       is_known ? "user " + AccountName(refusal.user) : "an unidentified user", " was refused at ",
       refusal.port == 0 ? "a Unix socket" : absl::StrCat("port ", refusal.port),
@@ -47,7 +47,7 @@ control::Story ExplainRefusal(const process::Refusal& refusal, AllowedUsers allo
                        : "it had closed its socket, or that is in another network namespace";
   allowed.ids.insert(refusal.user);
   story.next = is_known
-                   ? control::Command({"up", "--allow-users", absl::StrJoin(allowed.Names(), ",")})
+                   ? process::Command({"up", "--allow-users", absl::StrJoin(allowed.Names(), ",")})
                    : "connect from this machine's own network, and wait for the reply";
   return story;
 }
@@ -62,7 +62,7 @@ absl::StatusOr<AllowedUsers> AllowedUsers::Parse(const std::string& list) {
   const std::vector<std::string> names =
       absl::StrSplit(list, absl::ByAnyChar(", \t\r\n"), absl::SkipEmpty());
   constexpr char kUsage[] = "give --allow-users either names or ids of users, or all, or none";
-  if (names.empty()) return control::WrongUsage({"the list of users is empty", "", kUsage});
+  if (names.empty()) return process::WrongUsage({"the list of users is empty", "", kUsage});
   if (names.size() == 1 && (names[0] == "all" || names[0] == "none")) {
     return AllowedUsers{.all = names[0] == "all"};
   }
@@ -71,7 +71,7 @@ absl::StatusOr<AllowedUsers> AllowedUsers::Parse(const std::string& list) {
     uid_t id = AccountId(name).value_or(process::kUnknownUser);
     if (id == process::kUnknownUser &&
         (!absl::SimpleAtoi(name, &id) || id == process::kUnknownUser)) {
-      return control::WrongUsage({"this machine has no user " + name, "", kUsage});
+      return process::WrongUsage({"this machine has no user " + name, "", kUsage});
     }
     allowed.ids.insert(id);
   }
@@ -125,10 +125,10 @@ std::string AllowedUsers::Describe() const {
 absl::Status CheckUsersCanBeFiltered(const AllowedUsers& allowed) {
   absl::Status kernel = allowed.all ? absl::OkStatus() : process::CheckKernelNamesPeers();
   if (!absl::IsUnimplemented(kernel)) return kernel;
-  return control::Refused(
+  return process::Refused(
       {"this cluster cannot keep other users out", std::string(kernel.message()),
        "modprobe tcp_diag, or open its databases and its storage to every user: " +
-           control::Command({"up", "--allow-users", "all"})});
+           process::Command({"up", "--allow-users", "all"})});
 }
 
 std::vector<RefusedUser> RefusedUsers(const std::string& cluster_dir) {

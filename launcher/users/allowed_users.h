@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 
@@ -40,7 +40,7 @@ struct RefusedUser {
   std::string user;  // empty if it is unknown
   int port = 0;      // 0 for a Unix socket
   int64_t time_s = 0;
-  control::Story story;
+  process::Story story;
 };
 // Those of the last day who would be refused again.
 std::vector<RefusedUser> RefusedUsers(const std::string& cluster_dir);

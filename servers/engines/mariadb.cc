@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
@@ -118,10 +118,10 @@ std::string ConnectToMariadbWithTls(const RemoteServer& server) {
   const std::string hosts =
       server.hosts.size() == 1 ? server.hosts.front() : absl::StrJoin(server.hosts, ",", address);
   return absl::StrCat(
-      "MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"), ")\" mariadb -h ",
-      control::Quoted(hosts), " -P ", server.port,
+      "MYSQL_PWD=\"$(cat <", process::Quoted(server.dir + "/password"), ")\" mariadb -h ",
+      process::Quoted(hosts), " -P ", server.port,
       " -u root --connect-timeout=", server.connect_timeout_s,
-      " --ssl-verify-server-cert --ssl-ca=", control::Quoted(server.dir + "/ca.crt"));
+      " --ssl-verify-server-cert --ssl-ca=", process::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
@@ -17,9 +17,9 @@ bool MysqlOverrides(const std::string& text, const ServerOption& option) {
 // The client takes only one host.
 std::string ConnectToMysqlWithTls(const RemoteServer& server) {
   return absl::StrCat(
-      "MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"), ")\" mysql -h ",
-      control::Quoted(server.hosts.front()), " -P ", server.port,
-      " -u root --ssl-mode=VERIFY_IDENTITY --ssl-ca=", control::Quoted(server.dir + "/ca.crt"));
+      "MYSQL_PWD=\"$(cat <", process::Quoted(server.dir + "/password"), ")\" mysql -h ",
+      process::Quoted(server.hosts.front()), " -P ", server.port,
+      " -u root --ssl-mode=VERIFY_IDENTITY --ssl-ca=", process::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

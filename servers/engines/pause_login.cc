@@ -2,7 +2,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
@@ -37,7 +37,7 @@ absl::StatusOr<std::string> EndpointScript(const Engine& engine, const Serving& 
     hash = engine.hash_password(password);
   }
   return absl::StrCat("public_port=", serving.public_port, "\npause_user=", kPauseAccount,
-                      "\npause_hash=", control::Quoted(hash), "\n", kEndpointScript);
+                      "\npause_hash=", process::Quoted(hash), "\n", kEndpointScript);
 }
 
 }  // namespace hexad::launcher

@@ -5,7 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
 #include "servers/engines/password_hash.h"
@@ -65,12 +65,12 @@ absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
   std::string script = absl::StrCat("pool_role=", kPoolRole, "\n");
   const auto password = EnsurePoolPassword(recipe_dir, secrets_dir);
   if (!password.ok()) return password.status();
-  absl::StrAppend(&script, "pool_hash=", control::Quoted(HashForPostgres(*password)),
-                  "\nhba_checksum=", control::Quoted(kHbaChecksumSql), "\n", kPoolScript);
+  absl::StrAppend(&script, "pool_hash=", process::Quoted(HashForPostgres(*password)),
+                  "\nhba_checksum=", process::Quoted(kHbaChecksumSql), "\n", kPoolScript);
   if (secrets_dir.empty()) return script;
   const auto hash = HashWithClusterSalt(secrets_dir);
   if (!hash.ok()) return hash.status();
-  return absl::StrCat(script, "password_hash=", control::Quoted(*hash), "\n");
+  return absl::StrCat(script, "password_hash=", process::Quoted(*hash), "\n");
 }
 
 std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, "\n", kNoPoolScript); }

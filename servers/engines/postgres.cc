@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
@@ -162,7 +162,7 @@ std::string ConnectToPostgresWithTls(const RemoteServer& server) {
                    " sslmode=verify-full sslrootcert=", ConninfoValue(server.dir + "/ca.crt"),
                    " passfile=", ConninfoValue(server.dir + "/pgpass"));
   const bool is_plain = conninfo.find_first_of("\"$`\\!") == std::string::npos;
-  return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : control::Quoted(conninfo));
+  return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : process::Quoted(conninfo));
 }
 
 }  // namespace

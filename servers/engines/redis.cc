@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/access_dir.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/password_hash.h"
@@ -115,9 +115,9 @@ std::string LogInToRedis(const std::string& token) {
 
 // redis-cli takes only one host.
 std::string ConnectToRedisWithTls(const RemoteServer& server) {
-  return absl::StrCat("REDISCLI_AUTH=\"$(cat <", control::Quoted(server.dir + "/password"),
-                      ")\" redis-cli -h ", control::Quoted(server.hosts.front()), " -p ",
-                      server.port, " --tls --cacert ", control::Quoted(server.dir + "/ca.crt"));
+  return absl::StrCat("REDISCLI_AUTH=\"$(cat <", process::Quoted(server.dir + "/password"),
+                      ")\" redis-cli -h ", process::Quoted(server.hosts.front()), " -p ",
+                      server.port, " --tls --cacert ", process::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/access_dir.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
@@ -61,7 +61,7 @@ absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
   if (engine.name == "mysql") failure = ReloadMariadb(probe, *token, "ALTER INSTANCE RELOAD TLS");
   if (engine.name == "redis") failure = ReloadRedis(engine, probe, *token);
   if (failure.empty()) return access.MarkLoaded(*pem);
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {absl::StrCat(engine.title, " on volume ", serving.volume,
                                        " did not load its new certificate"),
                           failure, "if this repeats, restart the server"});

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
 #include "process/write_file.h"
@@ -131,12 +131,12 @@ absl::StatusOr<std::vector<std::string>> SecretStore::Reveal(
     const std::string path = absl::StrCat(directory_, "/", reference->id);
     const auto contents = hexad::process::ReadFile(path);
     if (!contents.ok() || !contents->ends_with('\0')) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("cannot read the option ", reference->name, " of volume ", volume_),
            contents.ok() ? path + " is truncated" : std::string(contents.status().message()),
            absl::StrCat("restore the file, or pass the option again: ",
-                        control::Command({engine.name, volume_}), " -- OPTION")});
+                        process::Command({engine.name, volume_}), " -- OPTION")});
     }
     const std::vector<std::string> words = absl::StrSplit(*contents, absl::ByChar('\0'));
     options.insert(options.end(), words.begin(), words.end() - 1);

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
@@ -32,7 +32,7 @@ void AddScriptLine(std::string& text, const std::string& line) {
 
 absl::Status RefusedToServe(const Engine& engine, const Serving& serving, const std::string& why,
                             const std::string& next) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat(engine.title, " could not start on volume ", serving.volume), why, next});
 }
@@ -54,7 +54,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   }
   std::string text;
   const auto assign = [&text](const char* name, const std::string& value) {
-    absl::StrAppend(&text, name, "=", control::Quoted(value), "\n");
+    absl::StrAppend(&text, name, "=", process::Quoted(value), "\n");
   };
   assign("engines", engines);
   assign("engine", engine.name);
@@ -62,7 +62,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("program_dirs", absl::StrJoin(serving.program_dirs, "\n"));
   assign("bin_advice",
          serving.secrets_dir.empty()
-             ? control::Command({engine.name, serving.volume, "--bin", "DIR"})
+             ? process::Command({engine.name, serving.volume, "--bin", "DIR"})
              : absl::StrCat("hexad init --bin ", engine.name, "=DIR, and join each host"));
   assign("upgrade", serving.upgrade_version);
   assign("upgrade_lsn", absl::StrCat(serving.upgrade_lsn));
@@ -75,7 +75,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("recipe_dir", serving.recipe_dir);
   assign("port", absl::StrCat(serving.port));
   assign("public_endpoint", serving.has_public_endpoint ? "true" : "false");
-  assign("cluster_flag", control::Command({}).substr(std::string_view("hexad").size()));
+  assign("cluster_flag", process::Command({}).substr(std::string_view("hexad").size()));
   assign("defaults", defaults);
   assign("options", options);
   assign("task", serving.task);
@@ -114,12 +114,12 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
                      process::ReadFile(serving.secrets_dir + "/ca.crt"));
     ASSIGN_OR_RETURN(bus, DeriveBusCredentials(*password, serving.shard.group_id, authorities));
   }
-  return absl::StrCat("access=", kAccessPath, "\nbus_identity=", control::Quoted(bus.identity),
-                      "\nbus_trust=", control::Quoted(bus.trust),
+  return absl::StrCat("access=", kAccessPath, "\nbus_identity=", process::Quoted(bus.identity),
+                      "\nbus_trust=", process::Quoted(bus.trust),
                       "\nsupervisor=", kSupervisorAccount,
-                      "\nauthority=", control::Quoted(serving.secrets_dir + "/ca.crt"),
-                      "\npassword_hash=", control::Quoted(engine.hash_password(*password)),
-                      "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");
+                      "\nauthority=", process::Quoted(serving.secrets_dir + "/ca.crt"),
+                      "\npassword_hash=", process::Quoted(engine.hash_password(*password)),
+                      "\ntoken_hash=", process::Quoted(engine.hash_password(*token)), "\n");
 }
 
 // Returns the shell variable with their file names.
@@ -163,7 +163,7 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
       return RefusedToServe(
           engine, serving,
           absl::StrCat("its saved option ", option.name, " cannot be used: ", option.refusal),
-          control::Command({engine.name, serving.volume, "--reset=" + option.name}));
+          process::Command({engine.name, serving.volume, "--reset=" + option.name}));
     }
     AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
   }
@@ -231,9 +231,9 @@ std::string NextAfterFailedStart(const Engine& engine, const std::string& volume
   const char* for_space = uses_reserve ? "its crash recovery does not fit into the reserve: drop "
                                          "another volume or enlarge the disks"
                                        : "add --use-reserve";
-  return absl::StrCat(control::Command({"logs", volume}), "; if it has no space left, ", for_space,
+  return absl::StrCat(process::Command({"logs", volume}), "; if it has no space left, ", for_space,
                       " (docs/guides/troubleshooting.md); if a setting is the cause, override it: ",
-                      control::Command({engine.name, volume}), " -- ", engine.option_syntax);
+                      process::Command({engine.name, volume}), " -- ", engine.option_syntax);
 }
 
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {

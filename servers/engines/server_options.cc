@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -49,11 +49,11 @@ std::vector<std::string> OptionNames(const Engine& engine, const std::vector<std
 absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
                                                       const std::vector<std::string>& saved,
                                                       const OptionChange& change) {
-  const std::string help = control::Command({engine.name, "--help"});
+  const std::string help = process::Command({engine.name, "--help"});
   const std::vector<ServerOption> given = ParseOptions(engine, change.set);
   for (const ServerOption& option : given) {
     if (option.refusal.empty()) continue;
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("cannot use the ", engine.title, " option ", option.name), option.refusal,
          help});
   }
@@ -64,7 +64,7 @@ absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
       return reset == "all" || FoldOptionName(name) == FoldOptionName(reset);
     };
     if (reset != "all" && std::ranges::none_of(saved_names, matches)) {
-      return control::WrongUsage(
+      return process::WrongUsage(
           {absl::StrCat("there is no saved option ", reset),
            absl::StrCat("saved options: ",
                         saved_names.empty() ? "none" : absl::StrJoin(saved_names, ", ")),

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
 
@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kMaxPasswordLength = 256;
 
 absl::Status UnusableSecret(const char* secret, const std::string& why) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("cannot use the server's ", secret), why,
        "replace the file; hexad init issues a new bundle, and hexad join installs it"});

@@ -29,7 +29,7 @@ void MovingBase::PollStatus(ReplicaTime now) {
     }
   }
   if (check_.valid() || now < check_due_) return;
-  check_due_ = now + control::Millis(status_ ? 1'000 : 100);
+  check_due_ = now + process::Millis(status_ ? 1'000 : 100);
   check_ = std::async(std::launch::async, [this] { return client_.Check(kOverlayPollTimeout); });
 }
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/replicas/postgres_session.h"
 #include "servers/replicas/replication.h"
 
@@ -42,7 +42,7 @@ absl::Status DropReplicaSlots(PostgresSession& primary, const std::string& condi
       "select count(case when not active then pg_drop_replication_slot(slot_name)::text end), "
       "count(pg_terminate_backend(active_pid)) from pg_replication_slots where ",
       condition);
-  return control::WaitUntil({"the primary to release a replication slot", kReplicationTimeout, ""},
+  return process::WaitUntil({"the primary to release a replication slot", kReplicationTimeout, ""},
                             [&]() -> absl::StatusOr<bool> {
                               const auto row = primary.Query(sql, 2);
                               if (!row.ok()) return row.status();
@@ -147,7 +147,7 @@ class PostgresReplication final : public Replication {
  private:
   absl::Status Explain(const absl::Status& status) const {
     if (!absl::IsUnauthenticated(status)) return status;
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {"the primary rejects its login", std::string(status.message()),
                             absl::StrCat("let a superuser connect to the database postgres and for "
                                          "replication in pg_hba.conf; ",
@@ -155,8 +155,8 @@ class PostgresReplication final : public Replication {
   }
 
   absl::Status Refuse(const std::string& why, const std::string& settings) const {
-    const std::string command = control::Command({"postgres", options_.volume});
-    return control::Failed(
+    const std::string command = process::Command({"postgres", options_.volume});
+    return process::Failed(
         absl::StatusCode::kFailedPrecondition,
         {"the primary cannot feed it", why,
          settings.empty() ? command + " --replicas 0" : command + " -- " + settings});

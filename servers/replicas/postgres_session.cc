@@ -37,7 +37,7 @@ absl::Status PostgresSession::Fail(absl::StatusCode code, std::string message) {
 bool PostgresSession::AwaitSocket(int16_t events, Clock::time_point deadline) const {
   for (;;) {
     pollfd socket{.fd = PQsocket(connection_.get()), .events = events, .revents = 0};
-    const auto left = std::chrono::ceil<control::Millis>(deadline - Clock::now()).count();
+    const auto left = std::chrono::ceil<process::Millis>(deadline - Clock::now()).count();
     const int ready = poll(&socket, 1, static_cast<int>(std::max<int64_t>(left, 0)));
     if (ready >= 0 || errno != EINTR) return ready > 0;
   }

@@ -27,7 +27,7 @@ class PostgresSession {
       : server_(std::move(server)), kind_(kind) {}
 
   // As an ordinary client, with the server's own settings and another timeout for queries.
-  PostgresSession(std::string url, control::Millis timeout)
+  PostgresSession(std::string url, process::Millis timeout)
       : kind_(Kind::kSql), url_(std::move(url)), timeout_(timeout) {}
 
   absl::Status Connect();
@@ -58,7 +58,7 @@ class PostgresSession {
   const PrimaryAccess server_;
   const Kind kind_;
   const std::string url_;  // empty: `server_` applies
-  const control::Millis timeout_ = kReplicationTimeout;
+  const process::Millis timeout_ = kReplicationTimeout;
   std::unique_ptr<pg_conn, Disconnect> connection_;
   bool is_busy_ = false;
   bool is_starting_ = false;

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/pause_login.h"
 #include "servers/replicas/redis_session.h"
 #include "servers/replicas/replication.h"
@@ -125,7 +125,7 @@ class RedisReplication final : public Replication {
 
   absl::Status Explain(const absl::Status& status) const {
     if (!absl::IsUnauthenticated(status)) return status;
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {"the primary rejects its login", std::string(status.message()),
                             options_.primary.login_help});
   }

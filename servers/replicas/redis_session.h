@@ -21,7 +21,7 @@ class RedisSession {
   using Lines = std::vector<std::string>;
   using Info = std::map<std::string, std::string>;
 
-  explicit RedisSession(PrimaryAccess server, control::Millis timeout = kReplicationTimeout)
+  explicit RedisSession(PrimaryAccess server, process::Millis timeout = kReplicationTimeout)
       : server_(std::move(server)), timeout_(timeout) {}
 
   // The response's string, or those of its array. UNAUTHENTICATED if the login does not suffice.
@@ -41,7 +41,7 @@ class RedisSession {
   absl::Status Fail(absl::Status why);
 
   const PrimaryAccess server_;
-  const control::Millis timeout_;
+  const process::Millis timeout_;
   std::unique_ptr<redisContext, Disconnect> context_;
   std::unique_ptr<ssl_st, Disconnect> tls_;  // Debian 12's hiredis has no TLS
 };

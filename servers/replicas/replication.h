@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "servers/engines/serve_script.h"
 #include "servers/replicas/replica_core.h"
 
 namespace hexad::launcher {
 
-inline constexpr control::Millis kReplicationTimeout{1'500};
+inline constexpr process::Millis kReplicationTimeout{1'500};
 
 // The primary itself, not its endpoint: these connections must not keep it from pausing.
 struct PrimaryAccess {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "process/tls/program_tls.h"
+#include "proto/tls/program_tls.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/running_node.h"
 #include "storage-node/values/value_store.h"
@@ -33,7 +33,7 @@ absl::StatusOr<std::unique_ptr<NodeHost>> NodeHost::StartOn(const NodeHostOption
                                                             std::unique_ptr<SegmentStore> store) {
   auto metrics = metrics::MetricsServer::Start(options.metrics_address);
   if (!metrics.ok()) return metrics.status();
-  process::ExportCertificateExpiry(options.credentials, **metrics);
+  proto::tls::ExportCertificateExpiry(options.credentials, **metrics);
   auto node = std::make_unique<RunningNode>(options, std::move(store), *std::move(metrics));
   if (auto status = node->Load(); !status.ok()) return status;
   if (auto status = node->Serve(); !status.ok()) return status;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 #include "storage-node/core/node_core.h"
 
 namespace hexad::storage_node {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 #include "proto/node.pb.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/host/call_router.h"

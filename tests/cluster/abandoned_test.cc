@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <iostream>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -53,8 +53,8 @@ TEST(Abandoned, ATestThatIsKilledLeavesNothingBehind) {
     return CountStartedWith(root + "/cluster/data/n1") +
            CountStartedWith(root + "/cluster/faults/links");
   };
-  const absl::Status gone = control::WaitUntil(
-      {"the cluster to be gone", control::Millis(30'000), ""},
+  const absl::Status gone = process::WaitUntil(
+      {"the cluster to be gone", process::Millis(30'000), ""},
       [&]() -> absl::StatusOr<bool> { return left() == 0 && !fs::exists(root); });
   EXPECT_TRUE(gone.ok()) << gone << ": " << left() << " processes, " << root;
 }

@@ -1,13 +1,13 @@
 #include "tests/cluster/background_load.h"
 
-#include "control/base/wait.h"
 #include "launcher/volumes.h"
+#include "process/wait.h"
 
 namespace hexad::cluster_test {
 namespace {
 
-constexpr control::Millis kMoreAcksTimeout{30'000};
-constexpr control::Millis kEndTimeout{40'000};
+constexpr process::Millis kMoreAcksTimeout{30'000};
+constexpr process::Millis kEndTimeout{40'000};
 constexpr Duration kLongestRun = Duration::Seconds(120);
 
 }  // namespace
@@ -60,14 +60,14 @@ BackgroundLoad::~BackgroundLoad() {
 
 bool BackgroundLoad::AwaitMore(uint64_t mtrs) const {
   const uint64_t goal = acked_ + mtrs;
-  control::WaitUntil({"more acknowledged MTRs", kMoreAcksTimeout, ""},
+  process::WaitUntil({"more acknowledged MTRs", kMoreAcksTimeout, ""},
                      [&]() -> absl::StatusOr<bool> { return acked_ >= goal || over_; })
       .IgnoreError();
   return acked_ >= goal;
 }
 
 bool BackgroundLoad::AwaitEnd() const {
-  return control::WaitUntil({"the writer to end", kEndTimeout, ""},
+  return process::WaitUntil({"the writer to end", kEndTimeout, ""},
                             [&]() -> absl::StatusOr<bool> { return over_.load(); })
       .ok();
 }

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/unit/http_get.h"
 
@@ -20,8 +20,8 @@ class BenchWriter : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_FALSE(HasFatalFailure());
-    const absl::Status begun = control::WaitUntil(
-        {"the bench to write", control::Millis(30'000), ""}, [this]() -> absl::StatusOr<bool> {
+    const absl::Status begun = process::WaitUntil(
+        {"the bench to write", process::Millis(30'000), ""}, [this]() -> absl::StatusOr<bool> {
           return Metrics().find("hexad_compute_vdl{volume=\"bench\"}") != std::string::npos;
         });
     ASSERT_TRUE(begun.ok()) << begun;

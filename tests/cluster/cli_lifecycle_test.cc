@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <future>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -25,13 +25,13 @@ TEST(CliLifecycle, InterruptedUpStopsWhatItStarted) {
   const ScratchFolder folder;
   {
     const BackgroundHexad up({"up", "--dir", folder.cluster()}, folder.root() + "/up.log");
-    const absl::Status begun = control::WaitUntil(
-        {"the first process", control::Millis(60'000), ""},
+    const absl::Status begun = process::WaitUntil(
+        {"the first process", process::Millis(60'000), ""},
         [&]() -> absl::StatusOr<bool> { return fs::exists(folder.cluster() + "/pids/n1.json"); });
     ASSERT_TRUE(begun.ok()) << begun;
     up.Signal(SIGINT);
     const absl::Status ended =
-        control::WaitUntil({"up to clean up", control::Millis(30'000), ""},
+        process::WaitUntil({"up to clean up", process::Millis(30'000), ""},
                            [&]() -> absl::StatusOr<bool> { return !up.running(); });
     ASSERT_TRUE(ended.ok()) << ended;
   }

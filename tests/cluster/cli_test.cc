@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "launcher/record_json.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -25,7 +25,7 @@ using testing::Not;
 constexpr int kFailed = 1;
 constexpr int kUsage = 2;
 constexpr int kRefused = 3;
-constexpr control::Millis kEventTimeout{60'000};  // only a hang reaches it
+constexpr process::Millis kEventTimeout{60'000};  // only a hang reaches it
 
 class Cli : public testing::Test {
  protected:
@@ -44,7 +44,7 @@ class Cli : public testing::Test {
   }
   // What a verb brought back serves, but a disk under load may keep it from answering for a while.
   absl::Status BecomesUp(const std::string& node) {
-    return control::WaitUntil({node + " to be up", kEventTimeout, ""},
+    return process::WaitUntil({node + " to be up", kEventTimeout, ""},
                               [&]() -> absl::StatusOr<bool> { return StateOf(node) == "up"; });
   }
   void AllBecomeUp() {
@@ -53,7 +53,7 @@ class Cli : public testing::Test {
     }
   }
   absl::Status AllAreWell() {
-    return control::WaitUntil(
+    return process::WaitUntil(
         {"doctor to find nothing", kEventTimeout, ""},
         [&]() -> absl::StatusOr<bool> { return Run({"doctor"}).exit_code == 0; });
   }
@@ -76,7 +76,7 @@ class Cli : public testing::Test {
     v1::RecentCommitsRequest ask;
     ask.set_volume("main");
     control::AdminClient client(cluster_->launcher().cluster());
-    return control::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+    return process::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
       const Outcome sql = Run({"sql", "-c", statement});
       if (sql.exit_code != 0) return absl::InternalError(sql.Said());
       const auto recent = client.RecentCommits(ask, kEventTimeout);
@@ -218,7 +218,7 @@ TEST_F(Cli, BenchRefusesWhatMakesNoSense) {
 // What a live view draws: who acknowledged the newest commits when, each second, each repair.
 TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   ASSERT_EQ(Run({"sql", "-c", "create table filled (a int)"}).exit_code, 0);
-  ASSERT_TRUE(control::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [&] {
+  ASSERT_TRUE(process::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [&] {
                 return SegmentOn("n3").at("lag_records") == 0;
               }).ok());
   const std::string insert = "insert into filled values (1)";
@@ -240,7 +240,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   EXPECT_EQ(recent->receipts_size(), 0) << "none was asked for";
   ask.set_receipts(3);
   const absl::Status all_answered =
-      control::WaitUntil({"the fifth ack", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+      process::WaitUntil({"the fifth ack", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         recent = client.RecentCommits(ask, kEventTimeout);
         return recent.ok() && recent->receipts_size() == 3 && recent->receipts(2).acks_size() == 5;
       });
@@ -256,7 +256,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   std::this_thread::sleep_until(seen_away + std::chrono::milliseconds(500));
   ASSERT_EQ(Run({"restart", "n3"}).exit_code, 0);
   const absl::Status filled =
-      control::WaitUntil({"n3 to be filled", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+      process::WaitUntil({"n3 to be filled", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         const nlohmann::json refill = SegmentOn("n3").at("refill");
         return refill.is_object() && refill.at("ended_ms").is_number();
       });
@@ -294,7 +294,7 @@ TEST_F(Cli, AKilledNodeIsDownUntilItIsRestarted) {
 TEST_F(Cli, ANodeThatEndsByItselfIsToldFromOneThatWasKilled) {
   ASSERT_EQ(kill(PidOf("n5"), SIGKILL), 0);
   const absl::Status down =
-      control::WaitUntil({"n5 to end", kEventTimeout, ""},
+      process::WaitUntil({"n5 to end", kEventTimeout, ""},
                          [&]() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
   ASSERT_TRUE(down.ok()) << down;
   EXPECT_THAT(Run({"doctor"}).out, HasSubstr("n5 exited unexpectedly"));
@@ -436,7 +436,7 @@ TEST_F(Cli, ANodeThatChangedHandsIsNeverSignalled) {
 
 TEST_F(Cli, ANewWriterFencesTheComputeForEver) {
   ASSERT_EQ(BenchWrite({"--volume", "main", "--force"}).exit_code, 0);
-  const absl::Status fenced = control::WaitUntil(
+  const absl::Status fenced = process::WaitUntil(
       {"the compute to learn that it is fenced", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         return Run({"doctor"}).out.find("fenced") != std::string::npos;
       });

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
 #include "process/read_file.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -50,7 +50,7 @@ class Commands : public testing::Test {
   Outcome Run(std::vector<std::string> arguments) { return cluster_->Run(std::move(arguments)); }
   Outcome Sql(const std::string& text) { return Run({"sql", "--json", "-c", text}); }
   static void Await(const std::string& what, const std::function<bool()>& done) {
-    const absl::Status waited = control::WaitUntil({what, control::Millis(60'000), ""}, done);
+    const absl::Status waited = process::WaitUntil({what, process::Millis(60'000), ""}, done);
     EXPECT_TRUE(waited.ok()) << waited;
   }
   // Runs a command and calls `action` with its pid once it is blocked.

@@ -33,7 +33,7 @@ class ControlTest : public testing::Test {
 
   template <class Predicate>
   absl::Status AwaitStatus(const std::string& what, const Predicate& holds) {
-    return control::WaitUntil({what, control::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
+    return process::WaitUntil({what, process::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
       return holds(control::Look(*remote_));
     });
   }
@@ -72,7 +72,7 @@ TEST_F(ControlTest, StatusWaitsForANodeThatIsSlowToAcceptAConnection) {
   ASSERT_GT(node, 0);
   ASSERT_EQ(kill(node, SIGSTOP), 0);
   const std::jthread resume([node] {
-    std::this_thread::sleep_for(control::Millis(1'000));
+    std::this_thread::sleep_for(process::Millis(1'000));
     EXPECT_EQ(kill(node, SIGCONT), 0);
   });
   EXPECT_EQ(control::Look(*remote_).nodes.front().state, control::NodeState::kUp);

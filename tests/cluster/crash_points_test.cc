@@ -14,8 +14,8 @@
 #include <memory>
 
 #include "cli/chaos/steady_load.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -26,7 +26,7 @@ using Field = std::atomic<uint64_t> faults::ProcessFaultsBlock::*;
 
 constexpr uint64_t kSomeMtrs = 100;
 constexpr double kResumesWithinSeconds = 40;
-constexpr control::Millis kDiesWithin{30'000};
+constexpr process::Millis kDiesWithin{30'000};
 
 // Which N: dense where a start is, then sparse.
 std::vector<uint64_t> Points() {
@@ -68,7 +68,7 @@ class CrashPoints : public testing::Test {
     (block.operator->()->*at) = n;
     launcher().Start({node}).IgnoreError();
     const absl::Status died =
-        control::WaitUntil({node + " to die", kDiesWithin, ""}, [&]() -> absl::StatusOr<bool> {
+        process::WaitUntil({node + " to die", kDiesWithin, ""}, [&]() -> absl::StatusOr<bool> {
           return launcher().StateOf(node) == launcher::ProcessState::kDown;
         });
     EXPECT_TRUE(died.ok()) << died << ": " << block->syncs << " fsyncs, " << block->sends
@@ -132,7 +132,7 @@ TEST_F(CrashPoints, AWriterDiesInsteadOfItsNthSend) {
     load_->Signal(SIGKILL);
     load_->TakeEnds();
     const absl::Status died =
-        control::WaitUntil({"two writers to die", kDiesWithin, ""},
+        process::WaitUntil({"two writers to die", kDiesWithin, ""},
                            [&, ends = size_t{0}]() mutable -> absl::StatusOr<bool> {
                              ends += load_->TakeEnds().size();
                              return ends >= 2;

@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "process/read_file.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 #include "tests/cluster/compute_client.h"
 
@@ -252,7 +252,7 @@ class FullDisk : public testing::Test {
   }
   void AwaitFullNodes(size_t count) {
     const absl::Status seen =
-        control::WaitUntil({"nodes to say that their disk is full", control::Millis(60'000), ""},
+        process::WaitUntil({"nodes to say that their disk is full", process::Millis(60'000), ""},
                            [&]() -> absl::StatusOr<bool> { return FullNodes() == count; });
     EXPECT_TRUE(seen.ok()) << seen;
   }
@@ -300,8 +300,8 @@ TEST_F(FullDisk, OfTwoNodesCostsNothingAndOfThreeStopsWritesUntilThereIsSpace) {
   // Space comes back to one of them; nothing is started again.
   disks_->Free("n5");
   absl::Status last;
-  const absl::Status resumed = control::WaitUntil(
-      {"writes to resume", control::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status resumed = process::WaitUntil(
+      {"writes to resume", process::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
         last = PutDurably(*volume, PageNo(300), "again");
         return last.ok();
       });
@@ -332,8 +332,8 @@ TEST_F(FullDisk, AgainAndAgainEndsNoNode) {
     }
     for (const char* node : {"n1", "n3", "n5"}) disks_->Free(node);
     absl::Status last;
-    const absl::Status resumed = control::WaitUntil(
-        {"writes to resume", control::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
+    const absl::Status resumed = process::WaitUntil(
+        {"writes to resume", process::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
           last = PutDurably(**volume_, PageNo(300), "again");
           return last.ok();
         });

@@ -26,9 +26,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "compute/place_text.h"
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/process.h"
+#include "process/wait.h"
 #include "quorum/base/prng.h"
 #include "servers/engines/engine.h"
 #include "tests/cluster/scratch_cluster.h"
@@ -36,8 +36,8 @@
 namespace hexad::cluster_test {
 namespace {
 
-using control::Millis;
 using launcher::Engine;
+using process::Millis;
 
 constexpr int kClients = 4;
 constexpr int kKills = 2;
@@ -171,7 +171,7 @@ class Engines : public testing::TestWithParam<std::string> {
   void AwaitMore(int64_t more) {
     const int64_t before = ToldAll();
     const absl::Status came =
-        control::WaitUntil({"more acknowledgements", Millis(30'000), ""},
+        process::WaitUntil({"more acknowledgements", Millis(30'000), ""},
                            [&]() -> absl::StatusOr<bool> { return ToldAll() >= before + more; });
     ASSERT_TRUE(came.ok()) << came << "\n" << Run({"logs", engine_.name}).out;
   }
@@ -184,7 +184,7 @@ class Engines : public testing::TestWithParam<std::string> {
   void EndLoad() {
     for (const launcher::ProcessIdentity& client : clients_) {
       kill(-client.pid, SIGTERM);
-      const absl::Status ended = control::WaitUntil(
+      const absl::Status ended = process::WaitUntil(
           {"a client to end", Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
             return launcher::StateOf(client) == launcher::ProcessState::kDown;
           });
@@ -216,7 +216,7 @@ class Engines : public testing::TestWithParam<std::string> {
   }
   void AwaitEndOf(const launcher::ProcessIdentity& mount, int server) const {
     const absl::Status gone =
-        control::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
+        process::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
           return absl::StatusOr<bool>(!launcher::Inspect(server).has_value() &&
                                       launcher::StateOf(mount) == launcher::ProcessState::kDown);
         });

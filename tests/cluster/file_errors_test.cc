@@ -22,18 +22,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/chaos/steady_load.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
+#include "process/wait.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
 namespace {
 
-using control::Millis;
 using control::NodePicture;
 using control::NodeState;
 using launcher::ProcessNames;
+using process::Millis;
 
 constexpr int kErrors = 14;
 constexpr int kProveEvery = 20;
@@ -122,7 +122,7 @@ class FileErrors : public testing::Test {
   void BringUp() {
     const Outcome up = cluster_.Run({"up"});
     EXPECT_EQ(up.exit_code, 0) << up.Said();
-    const absl::Status all = control::WaitUntil(
+    const absl::Status all = process::WaitUntil(
         {"all six nodes to serve", Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
           return std::ranges::all_of(cluster_.Look().nodes, [](const NodePicture& node) {
             return node.state == NodeState::kUp && !node.disk_full;

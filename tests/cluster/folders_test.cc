@@ -8,7 +8,7 @@
 #include <regex>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -45,7 +45,7 @@ class Folders : public testing::Test {
   // A running node may delete a file during the copy.
   static void Copy(const std::string& from, const std::string& to) {
     std::error_code error;
-    const absl::Status copied = control::WaitUntil({"a copy", control::Millis(60'000), ""}, [&] {
+    const absl::Status copied = process::WaitUntil({"a copy", process::Millis(60'000), ""}, [&] {
       fs::remove_all(to);
       fs::copy(from, to, fs::copy_options::recursive, error);
       return !error;

@@ -7,8 +7,8 @@
 
 #include <memory>
 
-#include "control/base/wait.h"
 #include "launcher/fault_journal.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 
 namespace hexad::cluster_test {
@@ -123,16 +123,16 @@ TEST_F(Links, AWriterCutOffFromThreeStopsAndGoesOnByItself) {
   }
   // A link that only holds everything back is not seen to be cut before gRPC's keepalive ends it.
   absl::Status last;
-  const absl::Status refused = control::WaitUntil(
-      {"writes to be refused", control::Millis(40'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status refused = process::WaitUntil(
+      {"writes to be refused", process::Millis(40'000), ""}, [&]() -> absl::StatusOr<bool> {
         last = PutDurably(**volume_, PageNo(300), "no");
         return UserErrorOf(last) == UserError::kReadOnly;
       });
   EXPECT_TRUE(refused.ok()) << last;
   const EpochId epoch = (*volume_)->Status().epoch;
   Do({"heal"});
-  const absl::Status resumed = control::WaitUntil(
-      {"writes to resume", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status resumed = process::WaitUntil(
+      {"writes to resume", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         last = PutDurably(**volume_, PageNo(300), "again");
         return last.ok();
       });
@@ -226,15 +226,15 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   const auto relay = cluster_->launcher().dir().Remembered(launcher::kRelay);
   ASSERT_TRUE(relay);
   ASSERT_TRUE(launcher::Signal(*relay, SIGKILL).ok());
-  const absl::Status ended = control::WaitUntil(
-      {"the relay to end", control::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status ended = process::WaitUntil(
+      {"the relay to end", process::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
         return launcher::StateOf(*relay) == launcher::ProcessState::kDown;
       });
   ASSERT_TRUE(ended.ok()) << ended;
   EXPECT_THAT(cluster_->Run({"doctor"}).out, HasSubstr("relay"));
   Do({"up"});
-  const absl::Status connected = control::WaitUntil(
-      {"this test's own writer to connect again", control::Millis(60'000), ""},
+  const absl::Status connected = process::WaitUntil(
+      {"this test's own writer to connect again", process::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return PutDurably(**volume_, PageNo(300), "again").ok(); });
   ASSERT_TRUE(connected.ok()) << connected;
   ExpectNothingFails({});

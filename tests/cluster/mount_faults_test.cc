@@ -14,7 +14,7 @@
 #include <sstream>
 #include <thread>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/numbered_writes.h"
 
@@ -33,7 +33,7 @@ int Kills() {
 
 template <class Condition>
 bool Comes(Condition condition) {
-  return control::WaitUntil({"a condition", control::Millis(60'000), ""},
+  return process::WaitUntil({"a condition", process::Millis(60'000), ""},
                             [&]() -> absl::StatusOr<bool> { return condition(); })
       .ok();
 }

@@ -11,8 +11,8 @@
 #include <set>
 #include <thread>
 
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
+#include "process/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/twin_folders.h"
 #include "tests/unit/http_get.h"
@@ -150,7 +150,7 @@ TEST_F(MountTest, GivesBackAFileOfSeveralSteps) {
   ASSERT_GT(used(), before + (399 << 20));
   fs::remove(at + "/a");
   // Sooner than the housekeeping, which tidies every ten seconds.
-  const absl::Status freed = control::WaitUntil({"its pages", control::Millis(5'000), ""},
+  const absl::Status freed = process::WaitUntil({"its pages", process::Millis(5'000), ""},
                                                 [&] { return used() < before + (1 << 20); });
   EXPECT_TRUE(freed.ok()) << freed;
 }
@@ -186,7 +186,7 @@ TEST_F(MountTest, ShowsTheFilesOfSecondsAgo) {
     EXPECT_EQ(seen.out, "before\n");
     return true;
   };
-  EXPECT_EQ(control::WaitUntil({"a command in time", control::Millis(120'000), ""}, attempt),
+  EXPECT_EQ(process::WaitUntil({"a command in time", process::Millis(120'000), ""}, attempt),
             absl::OkStatus());
 }
 

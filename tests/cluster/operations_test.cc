@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
+#include "process/wait.h"
 #include "proto/node.grpc.pb.h"
 #include "tests/cluster/port_holder.h"
 #include "tests/cluster/scratch_cluster.h"
@@ -71,8 +71,8 @@ TEST_F(Operations, ADiskThatIsMendedIsSeenWhileNobodyWrites) {
   const Outcome up = Run({"up"});
   EXPECT_EQ(up.exit_code, 0) << up.Said();
   EXPECT_EQ(Run({"volume", "create", "books"}).exit_code, 0);
-  const absl::Status seen = control::WaitUntil(
-      {"all disks to take writes", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status seen = process::WaitUntil(
+      {"all disks to take writes", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         return std::ranges::none_of(cluster_->Look().nodes, &NodePicture::disk_full);
       });
   EXPECT_TRUE(seen.ok()) << Run({"status"}).out;
@@ -132,8 +132,8 @@ TEST_F(Operations, ANodeThatAcceptsNobodyEndsAndIsStartedAgain) {
   ASSERT_EQ(prlimit(node, RLIMIT_NOFILE, &none, nullptr), 0);
   Run({"status"});  // connects to it
   ASSERT_EQ(prlimit(node, RLIMIT_NOFILE, &before, nullptr), 0);
-  const absl::Status ended = control::WaitUntil(
-      {"n4 to end", control::Millis(60'000), ""},
+  const absl::Status ended = process::WaitUntil(
+      {"n4 to end", process::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return cluster_->Look().nodes[3].pid == 0; });
   EXPECT_TRUE(ended.ok()) << ended;
   EXPECT_THAT(Run({"doctor"}).out, AllOf(HasSubstr("n4 exited unexpectedly"),

@@ -9,7 +9,7 @@
 #include <iterator>
 #include <optional>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/unit/pq_client.h"
 
@@ -80,14 +80,14 @@ TEST_F(Pgbench, WhatItWasToldIsThereAfterKillMinusNine) {
   const auto pgbench = launcher::Spawn({Command("prepared", "-T", 60), log});
   ASSERT_TRUE(pgbench.ok()) << pgbench.status();
   const absl::Status under_way =
-      control::WaitUntil({"upserts", control::Millis(30'000), log},
+      process::WaitUntil({"upserts", process::Millis(30'000), log},
                          [&]() -> absl::StatusOr<bool> { return Upserted() >= 200 + kClients; });
   ASSERT_TRUE(under_way.ok()) << under_way;
   const auto compute = cluster_->launcher().dir().Remembered("compute");
   ASSERT_TRUE(compute.has_value());
   ASSERT_EQ(kill(compute->pid, SIGKILL), 0);
-  const absl::Status ended = control::WaitUntil(
-      {"pgbench to end", control::Millis(30'000), log}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status ended = process::WaitUntil(
+      {"pgbench to end", process::Millis(30'000), log}, [&]() -> absl::StatusOr<bool> {
         return launcher::StateOf(*pgbench) == launcher::ProcessState::kDown;
       });
   ASSERT_TRUE(ended.ok()) << ended;

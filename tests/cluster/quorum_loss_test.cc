@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "absl/strings/ascii.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 #include "tests/cluster/compute_client.h"
 
@@ -139,8 +139,8 @@ TEST_F(QuorumLoss, ThreeKilledStopWritesUntilTheThirdIsBack) {
   // Nothing is opened again, nobody is told anything: the third is started.
   ASSERT_NO_FATAL_FAILURE(Start({third}));
   absl::Status last;
-  const absl::Status resumed = control::WaitUntil(
-      {"writes to resume", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status resumed = process::WaitUntil(
+      {"writes to resume", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         last = PutDurably(*writer, PageNo(300), "again");
         return last.ok();
       });
@@ -174,8 +174,8 @@ TEST_F(QuorumLoss, TheComputeSaysReadOnlyAndGoesOnByItself) {
   EXPECT_EQ(client.Text("main", 1, 6), "before");
 
   ASSERT_NO_FATAL_FAILURE(Start({victims[1]}));
-  const absl::Status resumed = control::WaitUntil(
-      {"the compute to write again", control::Millis(60'000), ""},
+  const absl::Status resumed = process::WaitUntil(
+      {"the compute to write again", process::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return client.Write("main", 1, "after!").ok(); });
   ASSERT_TRUE(resumed.ok()) << resumed << client.Describe("main").mode_reason();
   EXPECT_EQ(client.Describe("main").mode(), "read-write");

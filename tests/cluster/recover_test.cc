@@ -10,10 +10,10 @@
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
 #include "launcher/volumes.h"
 #include "process/read_file.h"
+#include "process/wait.h"
 #include "tests/cluster/port_holder.h"
 #include "tests/cluster/scratch_cluster.h"
 
@@ -37,7 +37,7 @@ class Recover : public testing::Test {
     return outcome;
   }
   static void Await(const std::string& what, const std::function<bool()>& done) {
-    const absl::Status waited = control::WaitUntil({what, control::Millis(60'000), ""}, done);
+    const absl::Status waited = process::WaitUntil({what, process::Millis(60'000), ""}, done);
     EXPECT_TRUE(waited.ok()) << waited;
   }
   // A recovery ends with its report. With a folder in that place, one that outruns its kill stays
@@ -104,7 +104,7 @@ void Recover::AwaitHeard(const compute::Volume& volume, Lsn lsn) {
   Await("n1 and n2 to hear the VDL", [&] {
     int heard = 0;
     for (const auto& node : launcher().client().DescribeNodes(
-             {true, true, false, false, false, false}, true, control::Millis(30'000))) {
+             {true, true, false, false, false, false}, true, process::Millis(30'000))) {
       for (int i = 0; node.ok() && i < node->segments_size(); ++i) {
         const v1::SegmentDescription& segment = node->segments(i);
         heard += segment.timeline() == timeline &&

@@ -7,8 +7,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
 #include "launcher/faults.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -40,8 +40,8 @@ TEST(RefusedFolder, ComesBackOnceDoctorHasReadAllOfIt) {
     (*faults)->sync_error = EIO;
   }
   cluster.Run({"sql", "-c", "create table t(a int)"}, 20);
-  const absl::Status down = control::WaitUntil(
-      {"nodes to stop", control::Millis(60'000), ""},
+  const absl::Status down = process::WaitUntil(
+      {"nodes to stop", process::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return cluster.Look().UpNodes().size() < 4; });
   ASSERT_TRUE(down.ok()) << down;
   ASSERT_TRUE(launcher::HealFaults(cluster.launcher()).ok());  // `heal` would also start them

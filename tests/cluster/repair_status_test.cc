@@ -44,7 +44,7 @@ class RepairStatus : public testing::Test {
   nlohmann::json Status() { return cluster_.Run({"status", "--json"}).Json(); }
   NewDisk AskN6() {
     const auto said = cluster_.launcher().client().DescribeNodes(
-        {false, false, false, false, false, true}, true, control::Millis(10'000))[5];
+        {false, false, false, false, false, true}, true, process::Millis(10'000))[5];
     const auto report = said.ok() ? proto::FromWire(*said) : said.status();
     EXPECT_TRUE(report.ok()) << report.status();
     if (!report.ok()) return {};
@@ -54,7 +54,7 @@ class RepairStatus : public testing::Test {
             segment.fill.has_value(), !report->votes};
   }
   void Await(const std::string& what, const std::function<bool()>& holds) {
-    const absl::Status seen = control::WaitUntil({what, control::Millis(60'000), ""},
+    const absl::Status seen = process::WaitUntil({what, process::Millis(60'000), ""},
                                                  [&]() -> absl::StatusOr<bool> { return holds(); });
     ASSERT_TRUE(seen.ok()) << seen << "\n" << Say({"status"});
   }

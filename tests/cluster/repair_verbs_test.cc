@@ -42,7 +42,7 @@ class RepairVerbs : public testing::Test {
              cluster_.launcher().StateOf(node.id) == launcher::ProcessState::kUp;
     };
     const absl::Status complete =
-        control::WaitUntil({"a survey without a timeout", control::Millis(60'000), ""}, [&] {
+        process::WaitUntil({"a survey without a timeout", process::Millis(60'000), ""}, [&] {
           now = repairs->repairer().Look();
           return now.view.orders.has_value() &&
                  std::ranges::none_of(cluster_.launcher().record().nodes, is_missing);
@@ -166,7 +166,7 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
   Do({"node", "add", "n7", "--az", "c"});
   const std::string log = cluster_.folder().root() + "/wipe.log";
   const auto await = [](const std::string& what, const std::function<bool()>& done) {
-    return control::WaitUntil({what, control::Millis(60'000), ""},
+    return process::WaitUntil({what, process::Millis(60'000), ""},
                               [&]() -> absl::StatusOr<bool> { return done(); });
   };
   const auto said = [&] { return process::ReadFile(log).value_or(""); };

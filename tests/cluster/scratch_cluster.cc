@@ -66,8 +66,8 @@ void ScratchCluster::AwaitWhole() {
   auto repairs = control::Repairs::Connect(launcher_->cluster());
   ASSERT_TRUE(repairs.ok()) << repairs.status();
   compute::RepairState now;
-  const absl::Status whole = control::WaitUntil(
-      {"all to be whole", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+  const absl::Status whole = process::WaitUntil(
+      {"all to be whole", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         now = repairs->repairer().Look();
         const bool all_count = std::ranges::all_of(now.health.nodes, [](const auto& entry) {
           const compute::NodeHealth& node = entry.second;

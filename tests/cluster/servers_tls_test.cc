@@ -19,8 +19,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "control/base/explain.h"
 #include "launcher/machine/process.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/probe.h"
@@ -59,7 +59,7 @@ class ServersTls : public testing::Test {
                 .port = 7000,
                 .secrets_dir = "/run/test/the admin's $dir"};
     Must(absl::StrCat("ip link set lo up && ip address add ", kOwnAddress, "/32 dev lo && mkdir ",
-                      control::Quoted(serving_.secrets_dir), " && chmod 700 /run/test"));
+                      process::Quoted(serving_.secrets_dir), " && chmod 700 /run/test"));
     MakeAuthority("ca");
     Issue("first");
     SetPassword(kHostileSecret);
@@ -93,7 +93,7 @@ class ServersTls : public testing::Test {
   static std::string Log() { return process::ReadFile("/run/test/log").value_or(""); }
 
   std::string InSecrets(const std::string& line) const {
-    return absl::StrCat("cd ", control::Quoted(serving_.secrets_dir), " && umask 077 && ", line);
+    return absl::StrCat("cd ", process::Quoted(serving_.secrets_dir), " && umask 077 && ", line);
   }
   void MakeAuthority(const std::string& name) {
     Must(InSecrets(absl::StrCat("openssl req -x509 ", kNewKey, " -subj /CN=", name, " -keyout ",
@@ -132,7 +132,7 @@ class ServersTls : public testing::Test {
   void PrepareLocally(const std::string& input) {
     const std::string secrets_dir = std::exchange(serving_.secrets_dir, "");
     ASSERT_TRUE(Start());
-    Must(absl::StrCat("printf '%s\\n' ", control::Quoted(input), " | ",
+    Must(absl::StrCat("printf '%s\\n' ", process::Quoted(input), " | ",
                       engine_.connect(serving_.port)));
     Stop();
     serving_.secrets_dir = secrets_dir;
@@ -154,7 +154,7 @@ class ServersTls : public testing::Test {
   std::string Connect(std::vector<std::string> hosts = {kOwnAddress}) const {
     return engine_.connect_tls({std::move(hosts), serving_.port, serving_.secrets_dir});
   }
-  std::string Refusal() const { return control::StoryOf(RecipeRefusal(engine_, serving_)).why; }
+  std::string Refusal() const { return process::StoryOf(RecipeRefusal(engine_, serving_)).why; }
 
   void ExpectPasswordHidden() {
     EXPECT_THAT(Log(), Not(HasSubstr("s3cret")));
@@ -172,7 +172,7 @@ class ServersTls : public testing::Test {
     };
     EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
     Issue("expired", "ca", -1);
-    EXPECT_THAT(control::StoryOf(RenewCertificate(engine_, serving_)).why, HasSubstr("expired"));
+    EXPECT_THAT(process::StoryOf(RenewCertificate(engine_, serving_)).why, HasSubstr("expired"));
     EXPECT_TRUE(presents("first"));
     Issue("second");
     EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
@@ -198,8 +198,8 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
   const auto expect_refusal = [this](const std::string& file, const std::string& cause) {
     const absl::Status status = CommandToServe(engine_, serving_).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << file << ": " << cause;
-    EXPECT_THAT(control::StoryOf(status).why, HasSubstr("/" + file));
-    EXPECT_THAT(control::StoryOf(status).why, HasSubstr(cause));
+    EXPECT_THAT(process::StoryOf(status).why, HasSubstr("/" + file));
+    EXPECT_THAT(process::StoryOf(status).why, HasSubstr(cause));
   };
   MakeAuthority("foreign");
   for (const auto& [file, damage, cause] : std::vector<std::array<std::string, 3>>{

@@ -11,8 +11,8 @@
 #include <iostream>
 #include <iterator>
 
-#include "control/base/wait.h"
 #include "launcher/record_json.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 
@@ -35,7 +35,7 @@ class SqlKilled : public testing::Test {
   }
   static void AwaitCommits(const SqlLoad& load, uint64_t count) {
     const absl::Status waited =
-        control::WaitUntil({"the clients' commits", control::Millis(30'000), ""},
+        process::WaitUntil({"the clients' commits", process::Millis(30'000), ""},
                            [&]() -> absl::StatusOr<bool> { return load.commits() >= count; });
     ASSERT_TRUE(waited.ok()) << waited << ", there are " << load.commits();
   }
@@ -43,8 +43,8 @@ class SqlKilled : public testing::Test {
   // update that changes no byte, so this one changes some and takes that back.
   void AwaitWrites() {
     unit::PqClient client(cluster_.sql_port(), "main");
-    const absl::Status waited = control::WaitUntil(
-        {"a write to be taken", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+    const absl::Status waited = process::WaitUntil(
+        {"a write to be taken", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
           return client
               .Ask(
                   "update account set balance = balance + 1 where id = 0; "
@@ -57,7 +57,7 @@ class SqlKilled : public testing::Test {
   static int PortIn(const std::string& log) {
     int port = 0;
     const absl::Status waited =
-        control::WaitUntil({"the other compute to serve", control::Millis(30'000), log},
+        process::WaitUntil({"the other compute to serve", process::Millis(30'000), log},
                            [&]() -> absl::StatusOr<bool> {
                              constexpr std::string_view kSays = "SQL on port ";
                              std::ifstream in(log);
@@ -127,7 +127,7 @@ TEST_F(SqlKilled, WithoutAQuorumClientsAreToldAndNothingIsLost) {
     ASSERT_EQ(cluster_.Run({"kill", node, "--force"}).exit_code, 0);
   }
   const absl::Status told =
-      control::WaitUntil({"a client to be told", control::Millis(30'000), ""},
+      process::WaitUntil({"a client to be told", process::Millis(30'000), ""},
                          [&]() -> absl::StatusOr<bool> { return load.troubles() > 0; });
   EXPECT_TRUE(told.ok()) << told;
   unit::PqClient reader(cluster_.sql_port(), "main");

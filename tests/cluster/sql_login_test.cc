@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -52,8 +52,8 @@ class SqlLogin : public testing::Test {
     EXPECT_TRUE(compute.ok()) << compute.status();
     if (compute.ok()) compute_ = *compute;
     constexpr std::string_view kSays = "SQL on port ";
-    const absl::Status waited = control::WaitUntil(
-        {"the compute to serve SQL", control::Millis(30'000), log_},
+    const absl::Status waited = process::WaitUntil(
+        {"the compute to serve SQL", process::Millis(30'000), log_},
         [&]() -> absl::StatusOr<bool> { return Log().find(kSays) != std::string::npos; });
     EXPECT_TRUE(waited.ok()) << waited;
     const std::string text = Log();
@@ -76,8 +76,8 @@ class SqlLogin : public testing::Test {
 TEST_F(SqlLogin, PsqlLogsInWithThePasswordAndWithNoOther) {
   const std::string port = Start();
   // It takes the volume from the cluster's own compute first.
-  const absl::Status served = control::WaitUntil(
-      {"alice's session", control::Millis(30'000), log_},
+  const absl::Status served = process::WaitUntil(
+      {"alice's session", process::Millis(30'000), log_},
       [&]() -> absl::StatusOr<bool> { return Psql(port, "alice", "pencil").exit_code == 0; });
   ASSERT_TRUE(served.ok()) << served << Psql(port, "alice", "pencil").Said();
   EXPECT_EQ(Psql(port, "alice", "pencil").out, "42\n");

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 #include "tests/unit/pq_client.h"
@@ -82,7 +82,7 @@ TEST_F(SqliteShell, ReadsAPlaceInThePastWhileTheWriterGoesOn) {
   const std::string balances = "select count(*), sum(balance), sum(id * balance) from account";
   const std::string then = Read(Uri("main", "&at=" + at), balances);
   const uint64_t commits = load.commits();
-  ASSERT_EQ(control::WaitUntil({"a later commit", control::Millis(60'000), ""},
+  ASSERT_EQ(process::WaitUntil({"a later commit", process::Millis(60'000), ""},
                                [&] { return load.commits() > commits; }),
             absl::OkStatus());
   for (int i = 0; i < 5; ++i) EXPECT_EQ(Read(Uri("main", "&at=" + at), balances), then);

@@ -17,10 +17,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/machine/ports.h"
 #include "launcher/server_files.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 
@@ -29,9 +29,9 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr control::Millis kTimeout{60'000};
+constexpr process::Millis kTimeout{60'000};
 // Nodes consider a connected writer alive for 3 s after its last heartbeat, which may be 1 s old.
-constexpr control::Millis kEarliestHeartbeatTimeout{2'000};
+constexpr process::Millis kEarliestHeartbeatTimeout{2'000};
 
 class Standby : public testing::Test {
  protected:
@@ -103,9 +103,9 @@ class Standby : public testing::Test {
     return outcome.out;
   }
   void Await(const std::string& what, const std::function<bool()>& done,
-             control::Millis patience = kTimeout) {
+             process::Millis patience = kTimeout) {
     const absl::Status waited =
-        control::WaitUntil({what, patience, ""}, [&]() -> absl::StatusOr<bool> { return done(); });
+        process::WaitUntil({what, patience, ""}, [&]() -> absl::StatusOr<bool> { return done(); });
     std::string logs;
     for (const auto& compute : launcher().record().Computes()) {
       absl::StrAppend(&logs, "\n", compute.id, ": ", launcher().LastLogLines(compute.id, 8));
@@ -127,7 +127,7 @@ class Standby : public testing::Test {
     const auto killed = Clock::now();
     EXPECT_TRUE(launcher::Signal(process.value(), SIGKILL).ok());
     Await("a commit after " + writer, [&] { return load_->last_port() != PortOf(writer); });
-    return std::chrono::duration_cast<control::Millis>(Clock::now() - killed).count();
+    return std::chrono::duration_cast<process::Millis>(Clock::now() - killed).count();
   }
 
   std::optional<ScratchCluster> cluster_;
@@ -242,7 +242,7 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
   const auto is_open = [&](const std::string& volume) { return EpochOf(volume) != 0; };
   ASSERT_NO_FATAL_FAILURE(Await(
       "another volume", [&] { return std::ranges::any_of(others, is_open); },
-      control::Millis(90'000)));
+      process::Millis(90'000)));
   Do({"sql", *std::ranges::find_if(others, is_open), "-c", "insert into t values (1)"});
 }
 

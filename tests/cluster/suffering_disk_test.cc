@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/faults/process_faults.h"
 #include "launcher/machine/ports.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 #include "tests/unit/http_get.h"
 
@@ -37,8 +37,8 @@ class SufferingDisk : public testing::Test {
     return *std::move(block);
   }
   void AwaitNodes(size_t count, const std::function<bool(const NodePicture&)>& are) {
-    const absl::Status seen = control::WaitUntil(
-        {"nodes to notice", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+    const absl::Status seen = process::WaitUntil(
+        {"nodes to notice", process::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
           return static_cast<size_t>(std::ranges::count_if(cluster_.Look().nodes, are)) == count;
         });
     EXPECT_TRUE(seen.ok()) << seen << "\n" << cluster_.Run({"status"}).out;
@@ -97,7 +97,7 @@ TEST_F(SufferingDisk, ANodeWithASlowDiskSyncsItsBacklogAtOnce) {
     ASSERT_EQ(PutDurably(*volume_, PageNo(0), std::to_string(i)), absl::OkStatus());
   }
   const absl::Status caught_up =
-      control::WaitUntil({"n1 to catch up", control::Millis(60'000), ""}, [&] {
+      process::WaitUntil({"n1 to catch up", process::Millis(60'000), ""}, [&] {
         return std::ranges::all_of(volume_->Status().pgs.at(0).members, [&](const auto& member) {
           return member.scl >= volume_->vdl();
         });

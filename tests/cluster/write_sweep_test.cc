@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "launcher/machine/folder_processes.h"
 #include "process/read_file.h"
+#include "process/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -147,7 +147,7 @@ TEST_P(InterruptedSweep, RemovesItsCluster) {
   const BackgroundHexad sweep({"bench", "sweep"}, folder_.root() + "/sweep.log");
   std::vector<launcher::FolderProcess> processes;
   const auto await = [](const std::string& what, const std::function<bool()>& holds) {
-    return control::WaitUntil({what, control::Millis(60'000), ""},
+    return process::WaitUntil({what, process::Millis(60'000), ""},
                               [&]() -> absl::StatusOr<bool> { return holds(); });
   };
   ASSERT_EQ(

@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 
 namespace hexad::cluster_test {
@@ -27,7 +27,7 @@ int Cycles() {
 
 // Until the writer has acknowledged so much, and is in full flight.
 absl::Status AwaitAcks(const BackgroundHexad& writer, const std::string& acks, uintmax_t bytes) {
-  return control::WaitUntil({"the writer's acknowledgements", control::Millis(30'000), ""},
+  return process::WaitUntil({"the writer's acknowledgements", process::Millis(30'000), ""},
                             [&]() -> absl::StatusOr<bool> {
                               if (!writer.running())
                                 return absl::AbortedError("the writer ended by itself");
@@ -55,7 +55,7 @@ TEST(WriterKilled, NothingAcknowledgedIsMissing) {
     ASSERT_TRUE(flying.ok()) << flying;
     writer.Signal(SIGKILL);
     const absl::Status gone =
-        control::WaitUntil({"the writer to be gone", control::Millis(10'000), ""},
+        process::WaitUntil({"the writer to be gone", process::Millis(10'000), ""},
                            [&]() -> absl::StatusOr<bool> { return !writer.running(); });
     ASSERT_TRUE(gone.ok()) << gone;
     const Outcome verify = cluster.Run({"verify", "bench", "--ack-log", acks, "--json"}, 90);

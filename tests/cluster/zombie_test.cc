@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "tests/cluster/background_load.h"
 #include "tests/cluster/compute_client.h"
 
@@ -31,7 +31,7 @@ constexpr uint64_t kManyMtrs = 3000;
 constexpr uintmax_t kManyAckBytes = 320'000;  // about 4,000 lines of an ack log
 
 void WaitFor(const std::string& what, const std::function<bool()>& done) {
-  const absl::Status waited = control::WaitUntil({what, control::Millis(30'000), ""},
+  const absl::Status waited = process::WaitUntil({what, process::Millis(30'000), ""},
                                                  [&]() -> absl::StatusOr<bool> { return done(); });
   ASSERT_TRUE(waited.ok()) << waited;
 }

@@ -1,4 +1,4 @@
-# What an installed tree and the Debian package do, and programs of others that are built with Hexad (examples/).
+# What an installed tree and the Debian package do, and programs of others that are built with Hexad (docs/examples/).
 if(HEXAD_SANITIZE) # programs of others have no sanitizer
   return()
 endif()

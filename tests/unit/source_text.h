@@ -13,9 +13,9 @@
 namespace hexad {
 
 inline const std::vector<std::string> kFolders = {
-    "quorum",       "backtrack", "proto",    "topology",    "metrics", "process",
-    "storage-node", "compute",   "files",    "replication", "control", "servers",
-    "launcher",     "cli",       "examples", "tests",       "bench"};
+    "quorum",  "backtrack",     "proto",       "topology", "process", "storage-node",
+    "compute", "files",         "replication", "control",  "servers", "launcher",
+    "cli",     "docs/examples", "tests",       "bench"};
 
 // Comments blanked, so that prose may name what code must not. Strings hold no "//" in this tree's
 // cores; a string that did would only hide the rest of its line.

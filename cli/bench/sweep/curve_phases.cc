@@ -9,7 +9,7 @@
 
 #include "cli/bench/sweep/phases.h"
 #include "cli/demo/load_process.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 
 namespace hexad::sweep {
 namespace {
@@ -44,7 +44,7 @@ class Stopwatch {
 absl::Status LetAStagePass(const Rig& rig) {
   const Duration stage = rig.options.Share(kStageShare);
   const Stopwatch watch;
-  return control::WaitUntil({"a stage to pass", control::Millis(kUntilStopped.millis()), "",
+  return process::WaitUntil({"a stage to pass", process::Millis(kUntilStopped.millis()), "",
                              rig.launcher.options().interrupted},
                             [&]() -> absl::StatusOr<bool> { return watch.Read() >= stage; });
 }

@@ -6,15 +6,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
-#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
+#include "process/wait.h"
 
 namespace hexad::sweep {
 namespace {
 
-constexpr control::Millis kRefillTimeout{120'000};
+constexpr process::Millis kRefillTimeout{120'000};
 constexpr uint32_t kDefaultFillRate = 100;  // MB/s, of a node that is given none
 
 }  // namespace
@@ -108,7 +108,7 @@ FaultInjector::Refill FaultInjector::LookAtRefill() {
 }
 
 absl::Status FaultInjector::AwaitRefill(Refill at_least, const std::string& what_for) {
-  return control::WaitUntil({what_for, kRefillTimeout, "", launcher_.options().interrupted},
+  return process::WaitUntil({what_for, kRefillTimeout, "", launcher_.options().interrupted},
                             [&]() -> absl::StatusOr<bool> { return LookAtRefill() >= at_least; });
 }
 

@@ -13,10 +13,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "cli/started_processes.h"
-#include "control/base/explain.h"
 #include "launcher/bring_up.h"
 #include "launcher/faults.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
 
 namespace hexad::sweep {
 namespace {
@@ -42,10 +42,10 @@ absl::Status RemoveRoot(const std::string& root) {
   std::error_code error;
   if (wiped.ok()) std::filesystem::remove_all(root, error);
   if (wiped.ok() && !error) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kInternal,
+  return process::Failed(absl::StatusCode::kInternal,
                          {absl::StrCat("the sweep's cluster is left in ", root),
-                          wiped.ok() ? error.message() : control::StoryOf(wiped).what,
-                          control::Command({"down", "--wipe", "--dir", ClusterIn(root)})});
+                          wiped.ok() ? error.message() : process::StoryOf(wiped).what,
+                          process::Command({"down", "--wipe", "--dir", ClusterIn(root)})});
 }
 
 }  // namespace
@@ -71,10 +71,10 @@ absl::StatusOr<std::unique_ptr<OwnCluster>> OwnCluster::Make() {
   std::string root = std::filesystem::absolute(parent) / "hexad-sweep-XXXXXX";
   if (mkdtemp(root.data()) == nullptr) {
     const std::string why = std::generic_category().message(errno);
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kFailedPrecondition,
         {"cannot make a folder for the sweep's cluster in " + parent, why,
-         "name another place: TMPDIR=/var/tmp " + control::Command({"bench", "sweep"})});
+         "name another place: TMPDIR=/var/tmp " + process::Command({"bench", "sweep"})});
   }
   return std::unique_ptr<OwnCluster>(new OwnCluster(std::move(root)));
 }

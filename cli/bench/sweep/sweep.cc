@@ -19,7 +19,7 @@
 #include "cli/bench/sweep/phases.h"
 #include "cli/bench/sweep/sweep_report.h"
 #include "cli/progress.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::sweep {
 namespace {
@@ -41,8 +41,8 @@ constexpr std::array<Phase, 6> kPhases = {{{"faults", MeasureFaultRounds, 520},
 // The advice of the cause names a cluster that is about to be removed.
 absl::Status BrokeOff(const std::string& when, const absl::Status& cause) {
   if (absl::IsCancelled(cause)) return cause;
-  const control::Story story = control::StoryOf(cause);
-  return control::Failed(cause.code(),
+  const process::Story story = process::StoryOf(cause);
+  return process::Failed(cause.code(),
                          {"the sweep broke off " + when,
                           absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
                           "run it again on an idle machine, with 2 GB free in $TMPDIR or /tmp"});
@@ -82,7 +82,7 @@ SweepResult EmptyResult(const cli::Session& session, const SweepOptions& options
   result.options = options;
   result.command = "hexad";
   for (const std::string& word : session.argv) {
-    absl::StrAppend(&result.command, " ", control::Quoted(word));
+    absl::StrAppend(&result.command, " ", process::Quoted(word));
   }
   result.began = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
   result.cores = std::thread::hardware_concurrency();
@@ -90,7 +90,7 @@ SweepResult EmptyResult(const cli::Session& session, const SweepOptions& options
 }
 
 absl::Status CannotWriteReport(const std::string& file, const std::string& why) {
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {"the report cannot be written to " + file, why, "choose another file: --html FILE"});
 }

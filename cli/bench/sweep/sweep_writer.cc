@@ -4,14 +4,14 @@
 #include <chrono>
 #include <utility>
 
-#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/volumes.h"
+#include "process/wait.h"
 
 namespace hexad::sweep {
 namespace {
 
-constexpr control::Millis kCatchUpTimeout{60'000};
+constexpr process::Millis kCatchUpTimeout{60'000};
 constexpr uint64_t kWarmUpCommits = uint64_t{8} * kFaultDepth;
 
 }  // namespace
@@ -64,7 +64,7 @@ absl::Status SweepWriter::PaceFor(uint32_t count_at) {
 // A node keeps up if it has reached what was durable at the last look.
 absl::Status SweepWriter::AwaitCatchUp(const std::function<absl::Status()>& between_looks) {
   Lsn durable = Lsn::Max();
-  return control::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
+  return process::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
                              launcher_.options().interrupted},
                             [&]() -> absl::StatusOr<bool> {
                               if (absl::Status done = between_looks(); !done.ok()) return done;

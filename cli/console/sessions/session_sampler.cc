@@ -12,7 +12,7 @@
 
 #include "cli/console/clock.h"
 #include "cli/console/sessions/statement_text.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -95,7 +95,7 @@ void SessionSampler::Publish(const absl::StatusOr<Found>& activity) {
   if (activity.ok()) {
     sample["active"] = GroupSessions(*activity);
   } else {
-    const control::Story story = control::StoryOf(activity.status());
+    const process::Story story = process::StoryOf(activity.status());
     sample["error"] = story.why.empty() ? story.what : story.why;
   }
   const std::string event = EventText("sessions", now, sample);

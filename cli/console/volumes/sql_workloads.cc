@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
-#include "control/base/explain.h"
 #include "launcher/launcher.h"
 #include "launcher/look.h"
+#include "process/messages/explain.h"
 #include "servers/engines/superuser.h"
 
 namespace hexad::console {
@@ -21,7 +21,7 @@ constexpr char kWorkloadTable[] = "hexad_console_workload";
 constexpr std::chrono::minutes kWorkloadCommitTimeout{5};
 constexpr std::chrono::seconds kWorkloadConnectTimeout{10};
 
-absl::Status NoWorkload(std::string what) { return control::Refused({std::move(what), "", ""}); }
+absl::Status NoWorkload(std::string what) { return process::Refused({std::move(what), "", ""}); }
 
 // Looks the address up each time, because another server may have taken the old port.
 // `timeline` is 0 at first. It keeps the workload off a later volume with the same name.
@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDi
   if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
   const launcher::Launcher local(std::move(dir), {});
   const control::ClusterPicture cluster =
-      launcher::Look(local, {.patience = control::Millis(1'000), .search_processes = false});
+      launcher::Look(local, {.patience = process::Millis(1'000), .search_processes = false});
   auto login = WorkloadLogin(cluster, volume);
   if (!login.ok()) return login.status();
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
@@ -132,7 +132,7 @@ nlohmann::ordered_json SqlWorkloads::Describe(const control::ClusterPicture& clu
   nlohmann::ordered_json json = {{"running", nullptr}, {"refusal", nullptr}};
   if (const auto running = Find(volume)) json["running"] = running->Progress();
   if (const auto login = WorkloadLogin(cluster, volume); !login.ok()) {
-    json["refusal"] = control::StoryOf(login.status()).what;
+    json["refusal"] = process::StoryOf(login.status()).what;
   }
   return json;
 }

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/console/volumes/busiest_volume.h"
 #include "cli/console/volumes/service_rows.h"
-#include "control/base/explain.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -91,7 +91,7 @@ absl::StatusOr<std::shared_ptr<VolumeFeed>> VolumeFeeds::Find(std::string volume
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   // A cluster that is down may have any volume, and the page can start it.
   if (!is_default && absl::IsNotFound(MarkOf(dir_, volume).status())) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kNotFound,
         {absl::StrCat("there is no volume ", volume), "", "remove ?volume= from the address"});
   }

@@ -6,7 +6,7 @@
 
 #include "absl/time/time.h"
 #include "cli/console/json_values.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 
@@ -47,7 +47,7 @@ void Workload::Record(const absl::Status& outcome) {
   }
   ++errors_;
   connected_ = false;
-  error_ = control::StoryOf(outcome).what;
+  error_ = process::StoryOf(outcome).what;
 }
 
 bool Workload::Wait(std::chrono::milliseconds delay) const {

@@ -9,7 +9,7 @@
 #include "compute/io/cluster_nodes.h"
 #include "compute/server/open_volumes.h"
 #include "compute/server/replica_volumes.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::dynamodb {
 

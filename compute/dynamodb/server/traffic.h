@@ -8,7 +8,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/dynamodb/traffic/hot_keys.h"
 #include "compute/dynamodb/traffic/throttle.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 #include "quorum/base/instant.h"
 
 namespace hexad::dynamodb {

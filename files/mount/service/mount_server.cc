@@ -15,11 +15,11 @@
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
 #include "files/mount/service/flush.h"
-#include "process/tls/program_tls.h"
 #include "proto/caller.h"
 #include "proto/channel.h"
 #include "proto/mount.grpc.pb.h"
 #include "proto/status.h"
+#include "proto/tls/program_tls.h"
 #include "topology/address.h"
 
 namespace hexad::compute::files {
@@ -129,7 +129,7 @@ absl::Status MountServer::Start(const std::string& volume, const std::string& di
     return absl::InvalidArgumentError(
         absl::StrCat("--listen '", addresses.listen, "' is not HOST:PORT"));
   }
-  const auto tls = process::StartTls(tls_dir, proto::tls::Role::kWriter, addresses.listen);
+  const auto tls = proto::tls::StartTls(tls_dir, proto::tls::Role::kWriter, addresses.listen);
   if (!tls.ok()) return tls.status();
   Handlers& service = *service_;
   service.name = volume;
@@ -139,7 +139,7 @@ absl::Status MountServer::Start(const std::string& volume, const std::string& di
   service.metrics_server = *std::move(metrics_server);
   service.exporter = std::make_unique<ComputeMetrics>(*service.metrics_server,
                                                       [&service] { return service.Volumes(); });
-  process::ExportCertificateExpiry(*tls, *service.metrics_server);
+  proto::tls::ExportCertificateExpiry(*tls, *service.metrics_server);
   if (const auto metrics = topology::ParseListenAddress(addresses.metrics)) {
     service.metrics_address = absl::StrCat(metrics->host, ":", service.metrics_server->port());
   }

@@ -4,8 +4,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/sockets.h"
 #include "process/status_macros.h"
@@ -20,8 +20,8 @@ absl::Status LeaveToCloneManager(const CandidateOptions& options, control::Serve
   const auto policy = control::LoadClonePolicy(options.topology);
   if (policy.ok() && policy->IsOrigin(options.volume)) return absl::OkStatus();
   spec.stopped = true;
-  return control::Refused({"the clone managers run this volume", "",
-                           "to move it here: " + control::Command({spec.engine, options.volume})});
+  return process::Refused({"the clone managers run this volume", "",
+                           "to move it here: " + process::Command({spec.engine, options.volume})});
 }
 
 absl::StatusOr<CloneLink> CloneLink::Open(const CandidateOptions& options) {
@@ -49,9 +49,9 @@ absl::Status CloneLink::Reload() {
 }
 
 absl::Status CloneLink::Admit(control::ServerSpec& spec, bool has_mount) {
-  constexpr control::Millis kReloadInterval{2'000};
-  constexpr control::Millis kLastReportTime{1'000};  // so that a waiting command sees it idle
-  const control::Millis now = MonotonicMillis();
+  constexpr process::Millis kReloadInterval{2'000};
+  constexpr process::Millis kLastReportTime{1'000};  // so that a waiting command sees it idle
+  const process::Millis now = MonotonicMillis();
   if (clone_id_ == 0) {
     clone_id_ = spec.clone_id;
     group_ = spec.shard.group;
@@ -72,7 +72,7 @@ absl::Status CloneLink::Admit(control::ServerSpec& spec, bool has_mount) {
 absl::Status CloneLink::Swap(uint64_t generation, servers::Listeners& listeners) const {
   const process::UniqueFd manager =
       process::ConnectUnix(absl::StrCat(options_.state_dir, "/../../", kManagerSocket),
-                           {.timeout = control::Millis(10'000), .type = SOCK_SEQPACKET});
+                           {.timeout = process::Millis(10'000), .type = SOCK_SEQPACKET});
   if (!manager.is_open()) return absl::ErrnoToStatus(errno, "cannot reach the clone manager");
   RETURN_IF_ERROR(listeners.Send(manager.get(), absl::StrCat(options_.volume, " ", generation)));
   return listeners.Receive(manager.get()).status();

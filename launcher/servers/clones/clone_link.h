@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
 #include "control/server_register.h"
 #include "control/servers/clone_policy.h"
 #include "launcher/servers/hosts/candidate_options.h"
+#include "process/wait.h"
 #include "servers/listeners.h"
 
 namespace hexad::launcher {
@@ -50,8 +50,8 @@ class CloneLink {
   std::string group_;      // shards share a password
   uint64_t clone_id_ = 0;  // the first that it saw; a new volume of the name gets a new candidate
   absl::Status reloaded_;
-  control::Millis reload_at_{};
-  control::Millis needed_at_{};
+  process::Millis reload_at_{};
+  process::Millis needed_at_{};
   bool is_finished_ = false;
 };
 

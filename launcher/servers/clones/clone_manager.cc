@@ -67,8 +67,8 @@ class CloneManager {
  private:
   using Specs = std::map<std::string, control::ServerSpec>;
 
-  static constexpr control::Millis kListInterval{1'000};
-  static constexpr control::Millis kRestartDelay{1'000};
+  static constexpr process::Millis kListInterval{1'000};
+  static constexpr process::Millis kRestartDelay{1'000};
   static constexpr int kStartsBeforeFailure = 5;
 
   struct Clone {
@@ -78,12 +78,12 @@ class CloneManager {
     servers::Listeners listeners;
     bool has_run = false;
     int starts = 0;  // since a candidate last called
-    control::Millis start_at{};
+    process::Millis start_at{};
   };
 
   void Log(const absl::Status& status) const {
     if (status.ok()) return;
-    const control::Story story = control::StoryOf(status);
+    const process::Story story = process::StoryOf(status);
     launcher_.say(
         absl::StrCat("hexad serve: ", story.what, story.why.empty() ? "" : ": ", story.why));
   }
@@ -103,7 +103,7 @@ class CloneManager {
   }
 
   void PollRegisters() {
-    if (listing_.valid() && listing_.wait_for(control::Millis(0)) == std::future_status::ready) {
+    if (listing_.valid() && listing_.wait_for(process::Millis(0)) == std::future_status::ready) {
       const auto specs = listing_.get();
       const auto policy = control::LoadClonePolicy(options_.topology);
       if (policy.ok()) policy_ = *policy;
@@ -274,7 +274,7 @@ class CloneManager {
   bool has_listed_ = false;
   absl::Status list_error_;
   absl::Status sweep_error_;
-  control::Millis list_at_{};
+  process::Millis list_at_{};
   std::shared_ptr<compute::NodeCalls> calls_;   // only for ListSpecs
   std::future<absl::StatusOr<Specs>> listing_;  // last, so that it ends first
 };

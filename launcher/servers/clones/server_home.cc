@@ -46,9 +46,9 @@ absl::Status RecordServerHome(const ClusterDir& dir, const std::string& volume) 
 absl::Status CheckServerIsHome(const ClusterDir& dir, const std::string& volume) {
   ASSIGN_OR_RETURN(const bool is_copy, IsServerCopied(dir, volume));
   if (!is_copy) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kFailedPrecondition,
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
                          {"the server of volume " + volume + " is not detached yet",
-                          dir.shown() + " is a copy", control::Command({"up"})});
+                          dir.shown() + " is a copy", process::Command({"up"})});
 }
 
 }  // namespace hexad::launcher

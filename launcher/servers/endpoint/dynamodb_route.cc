@@ -29,14 +29,14 @@ ClusterDir DynamodbRoute::CurrentDir() {
 }
 
 void DynamodbRoute::FollowWriter(const std::stop_token& stop) {
-  constexpr control::Millis kInterval{250};
+  constexpr process::Millis kInterval{250};
   std::string current;
   for (; !stop.stop_requested(); std::this_thread::sleep_for(kInterval)) {
     const ClusterDir dir = CurrentDir();
     control::AdminClient client(ConnectionsOf(dir));
     const std::string writer = client.Writer().id;
     // If no compute responds, that is only a guess.
-    if (writer != current && !client.RoleOf(writer, control::Millis(1'000)).ok()) continue;
+    if (writer != current && !client.RoleOf(writer, process::Millis(1'000)).ok()) continue;
     // The clients of a writer that hangs would otherwise wait for their own timeouts.
     if (std::exchange(current, writer) != writer) endpoint_.Remove(endpoint::kWriterIndex);
     const auto process = dir.Remembered(writer);

@@ -1,6 +1,6 @@
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 
-#include "metrics/add_sample.h"
+#include "process/metrics/add_sample.h"
 
 namespace hexad::launcher {
 

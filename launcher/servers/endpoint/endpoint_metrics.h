@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 #include "servers/core/router.h"
 
 namespace hexad::launcher {

@@ -38,8 +38,8 @@ namespace hexad::launcher {
 namespace {
 
 constexpr int kEndpointTickMs = 250;
-constexpr control::Millis kRescanInterval{5'000};  // commands tell it about their changes at once
-constexpr control::Millis kShortestEndpointRun{2'000};
+constexpr process::Millis kRescanInterval{5'000};  // commands tell it about their changes at once
+constexpr process::Millis kShortestEndpointRun{2'000};
 
 bool IsEndpointWanted(const ClusterDir& dir) {
   return access(RestartMarker(dir, kEndpoint).c_str(), F_OK) == 0;
@@ -52,8 +52,8 @@ class EndpointProcess {
 
   absl::Status Run() {
     ServeMetrics();
-    const control::Millis began = MonotonicMillis();
-    control::Millis rescan_at = began;
+    const process::Millis began = MonotonicMillis();
+    process::Millis rescan_at = began;
     absl::Status status;
     while (status.ok() && !local_.options().interrupted() && IsEndpointWanted(local_.dir())) {
       const std::vector<pollfd> polled = Await(rescan_at == began ? 0 : TickMs());
@@ -78,7 +78,7 @@ class EndpointProcess {
   struct Link {
     endpoint::Socket socket;
     std::string volume = {};
-    std::vector<std::pair<int, control::Millis>> drains =
+    std::vector<std::pair<int, process::Millis>> drains =
         {};  // unconfirmed: the backend, and since when
   };
 
@@ -214,9 +214,9 @@ class EndpointProcess {
 
   absl::Status Rescan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (!IsInPlace()) {
-      return control::Failed(
+      return process::Failed(
           absl::StatusCode::kNotFound,
-          {local_.dir().shown() + " was moved or deleted", "", control::Command({"up"})});
+          {local_.dir().shown() + " was moved or deleted", "", process::Command({"up"})});
     }
     // The old record will do, as when clients hold all descriptors.
     if (const absl::Status reloaded = local_.dir().Reload(); !reloaded.ok()) {
@@ -257,8 +257,8 @@ absl::Status RunEndpointProcess(LocalCluster& local) {
   const ClusterDir& dir = local.dir();
   FileLock lock(dir.folder() + "/pids/endpoint.lock");
   bool is_needless = false;
-  absl::Status done = control::WaitUntil(
-      {"the last endpoint process to exit", control::Millis(20'000), "",
+  absl::Status done = process::WaitUntil(
+      {"the last endpoint process to exit", process::Millis(20'000), "",
        local.options().interrupted},
       [&] {
         is_needless = !IsEndpointWanted(dir) || endpoint::QueryEndpoint(dir.folder(), "");

@@ -18,7 +18,7 @@ namespace {
 using endpoint::Activity;
 using endpoint::Route;
 
-constexpr control::Millis kWakeRetryDelay{1'000};
+constexpr process::Millis kWakeRetryDelay{1'000};
 constexpr Duration kReplicaStartWait = Duration::Seconds(3);
 
 std::string LoopbackAt(int port) { return absl::StrCat("127.0.0.1:", port); }
@@ -36,7 +36,7 @@ LocalEndpoint::LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& for
       volume_(std::move(volume)),
       notify_(std::move(notify)) {}
 
-void LocalEndpoint::SetProblem(control::Story& slot, control::Story problem) const {
+void LocalEndpoint::SetProblem(process::Story& slot, process::Story problem) const {
   if (!problem.what.empty() && problem.what != slot.what) {
     EndpointLog(absl::StrCat(problem.what, ": ", problem.why));
   }
@@ -61,12 +61,12 @@ absl::Status LocalEndpoint::Listen(Route route, int port) {
   const absl::Status status =
       port == 0 ? absl::OkStatus() : endpoint_->Listen(route, LoopbackAt(port)).status();
   if (status.ok()) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       status.code(),
       {absl::StrCat("the endpoint of volume ", volume_, " cannot listen on port ", port),
        PortIsFree(port) ? std::string(status.message()) : "another process uses it",
        route == Route::kWriter && port == spec_.port
-           ? "choose another one: " + control::Command({spec_.engine, volume_, "--port", "PORT"})
+           ? "choose another one: " + process::Command({spec_.engine, volume_, "--port", "PORT"})
            : "stop that process"});
 }
 
@@ -75,11 +75,11 @@ void LocalEndpoint::ApplyRelays() {
       relays_.Apply(forwarder_, spec_, local_.dir().server_folder(volume_) + "/recipe");
   SetProblem(relay_problem_,
              status.ok()
-                 ? control::Story()
-                 : control::Story{"the endpoint of volume " + volume_ + " lacks a loopback address",
+                 ? process::Story()
+                 : process::Story{"the endpoint of volume " + volume_ + " lacks a loopback address",
                                   std::string(status.message()),
                                   "choose another port: " +
-                                      control::Command({spec_.engine, volume_, "--port", "PORT"})});
+                                      process::Command({spec_.engine, volume_, "--port", "PORT"})});
 }
 
 void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
@@ -108,7 +108,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
                             .directory = dir.server_folder(volume_),
                             .log = dir.log_file(volume_)}));
   }
-  SetProblem(listen_problem_, listens.ok() ? control::Story() : control::StoryOf(listens));
+  SetProblem(listen_problem_, listens.ok() ? process::Story() : process::StoryOf(listens));
   ApplyRelays();
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
@@ -188,19 +188,19 @@ void LocalEndpoint::StartWake() {
 
 void LocalEndpoint::FinishJob() {
   const absl::StatusOr<PauseOutcome> paused = job_.get();
-  control::Story problem;
+  process::Story problem;
   if (!paused.ok()) {
-    const control::Story cause = control::StoryOf(paused.status());
+    const process::Story cause = process::StoryOf(paused.status());
     problem = {absl::StrCat(spec_.engine, " on volume ", volume_, " did not ",
                             is_waking_ ? "wake" : "pause"),
                absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why),
-               cause.next.empty() ? control::Command({"logs", volume_}) : cause.next};
+               cause.next.empty() ? process::Command({"logs", volume_}) : cause.next};
     retry_at_ = MonotonicMillis() + kWakeRetryDelay;
   }
   SetProblem(job_problem_, std::move(problem));
   const PauseOutcome outcome = paused.value_or(PauseOutcome());
-  control::Story objection =
-      outcome.objection.ok() ? control::Story() : control::StoryOf(outcome.objection);
+  process::Story objection =
+      outcome.objection.ok() ? process::Story() : process::StoryOf(outcome.objection);
   if (objection.why != objection_.why) objection_ = {};  // so that a new reason is logged
   SetProblem(objection_, std::move(objection));
   if (outcome.is_paused) EndpointLog("volume " + volume_ + " is paused");
@@ -214,9 +214,9 @@ void LocalEndpoint::FinishJob() {
 }
 
 void LocalEndpoint::Step() {
-  if (job_.valid() && job_.wait_for(control::Millis(0)) == std::future_status::ready) FinishJob();
+  if (job_.valid() && job_.wait_for(process::Millis(0)) == std::future_status::ready) FinishJob();
   if (!endpoint_) return;
-  const control::Millis now = MonotonicMillis();
+  const process::Millis now = MonotonicMillis();
   for (const auto& [index, offered] : std::map(offers_)) {
     const bool has_lapsed = now - offered.renewed >= endpoint::BackendLink::kOfferLifetime;
     if (index != endpoint::kWriterIndex && has_lapsed) Withdraw(offered.link, index);
@@ -237,13 +237,13 @@ void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
   if (!has_writer_)
     waited_ = std::max(waited_, spec_.endpoint.pool ? pools.waiting : state.waiting);
   SetProblem(pool_problem_, pools.problem.ok()
-                                ? control::Story()
-                                : control::Story{"the pool of volume " + volume_ + " failed",
+                                ? process::Story()
+                                : process::Story{"the pool of volume " + volume_ + " failed",
                                                  std::string(pools.problem.message()),
-                                                 control::Command({"logs", volume_})});
+                                                 process::Command({"logs", volume_})});
 }
 
-bool LocalEndpoint::FinishDrain(int index, control::Millis since) {
+bool LocalEndpoint::FinishDrain(int index, process::Millis since) {
   if (!endpoint_) return true;
   const endpoint::EndpointState state = endpoint_->state();
   const bool is_writer = index == endpoint::kWriterIndex;
@@ -261,7 +261,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   constexpr std::array<const char*, 4> kNames = {"running", "pausing", "paused", "waking"};
   if (!endpoint_) return {.is_known = !is_finished()};
   const endpoint::EndpointState now = endpoint_->state();
-  control::Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  process::Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
   if (problem.what.empty()) problem = pool_problem_;
   if (problem.what.empty()) problem = relay_problem_;
   return {.is_known = true,

@@ -9,12 +9,12 @@
 #include <optional>
 #include <string>
 
-#include "control/base/wait.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/endpoint/loopback_relays.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/pool/pools.h"
+#include "process/wait.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/endpoint/link.h"
 
@@ -38,7 +38,7 @@ class LocalEndpoint {
   void NoteLinkClosed(LinkId link);
   void Step();
   // Whether a backend that withdrew at `since` may stop: its sessions have ended, or time is up.
-  bool FinishDrain(int index, control::Millis since);
+  bool FinishDrain(int index, process::Millis since);
 
   bool is_finished() const { return !endpoint_ && !job_.valid(); }
   std::optional<endpoint::EndpointState> state() const;
@@ -47,7 +47,7 @@ class LocalEndpoint {
  private:
   struct Offered {
     LinkId link;
-    control::Millis renewed;
+    process::Millis renewed;
   };
   using Job = std::function<absl::StatusOr<PauseOutcome>(const LocalCluster&)>;
 
@@ -59,7 +59,7 @@ class LocalEndpoint {
   void StartPause();
   void StartWake();
   void FinishJob();
-  void SetProblem(control::Story& slot, control::Story problem) const;
+  void SetProblem(process::Story& slot, process::Story problem) const;
 
   const LocalCluster& local_;
   endpoint::Forwarder& forwarder_;
@@ -69,17 +69,17 @@ class LocalEndpoint {
   std::optional<endpoint::Endpoint> endpoint_;
   Pools pools_;
   LoopbackRelays relays_;
-  control::Story relay_problem_;
+  process::Story relay_problem_;
   pid_t server_pid_ = 0;  // of the primary's last offer; 0 if it is unknown
   bool has_writer_ = false;
   uint32_t waited_ = 0;  // see EndpointReport
   uint32_t aborted_ = 0;
-  control::Story pool_problem_;
+  process::Story pool_problem_;
   std::map<int, Offered> offers_;  // by index
-  control::Story listen_problem_;
-  control::Story job_problem_;
-  control::Story objection_;  // to the last pause
-  control::Millis retry_at_{};
+  process::Story listen_problem_;
+  process::Story job_problem_;
+  process::Story objection_;  // to the last pause
+  process::Millis retry_at_{};
   bool is_waking_ = false;  // what the job does
   std::future<absl::StatusOr<PauseOutcome>> job_;
   std::future<void> job_thread_;

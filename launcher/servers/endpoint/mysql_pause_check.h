@@ -5,12 +5,12 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/replicas/replication.h"
 
 namespace hexad::launcher {
 
-using PauseObjection = std::optional<control::Story>;  // with `why` and `next`
+using PauseObjection = std::optional<process::Story>;  // with `why` and `next`
 
 // UNAUTHENTICATED if the server rejects the login.
 absl::StatusOr<PauseObjection> AskMysqlBeforePause(const std::string& engine,

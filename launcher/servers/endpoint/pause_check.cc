@@ -5,8 +5,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/servers/endpoint/mysql_pause_check.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/server_sockets.h"
@@ -34,8 +34,8 @@ PauseObjection AskSockets(const IdleServer& server) {
       const std::string bypass = socket.kind == counted ? DescribeBypass(server, socket) : "";
       if (bypass.empty()) continue;
       if (server.is_clone)
-        return control::Story{"", "it has a client at its " + bypass, "close that connection"};
-      return control::Story{"", absl::StrCat("clients of its ", bypass, " could not wake it"),
+        return process::Story{"", "it has a client at its " + bypass, "close that connection"};
+      return process::Story{"", absl::StrCat("clients of its ", bypass, " could not wake it"),
                             "remove the setting that opens it"};
     }
   }
@@ -67,7 +67,7 @@ absl::StatusOr<PauseObjection> AskPostgres(pid_t postmaster, PrimaryAccess login
   ASSIGN_OR_RETURN(const auto job,
                    session.Query("SELECT jobid FROM cron.job WHERE active ORDER BY 1 LIMIT 1", 0));
   if (job.empty()) return std::nullopt;
-  return control::Story{"", absl::StrCat("a pause would skip pg_cron's job ", job[0]),
+  return process::Story{"", absl::StrCat("a pause would skip pg_cron's job ", job[0]),
                         "UPDATE cron.job SET active = false"};
 }
 
@@ -87,18 +87,18 @@ absl::StatusOr<PauseObjection> AskRedis(const std::string& volume, const Primary
   RedisSession session(login);
   ASSIGN_OR_RETURN(auto files, session.ReadInfo("persistence"));
   if (files["aof_rewrite_in_progress"] != "0" || files["aof_rewrite_scheduled"] != "0")
-    return control::Story{"", "it is rewriting its append-only file", "wait until that is done"};
+    return process::Story{"", "it is rewriting its append-only file", "wait until that is done"};
   if (files["aof_enabled"] != "1" && files["rdb_changes_since_last_save"] != "0") {
-    return control::Story{"", "it has no append-only file, and changes since its last snapshot",
+    return process::Story{"", "it has no append-only file, and changes since its last snapshot",
                           "run SAVE"};
   }
   ASSIGN_OR_RETURN(const auto calls, session.ReadInfo("commandstats"));
   if (!HasChangedRedisSettings(calls)) return std::nullopt;
   ASSIGN_OR_RETURN(const auto acl_file, session.Call({"CONFIG", "GET", "aclfile"}));
   if (acl_file.size() == 2 && !acl_file[1].empty()) {
-    return control::Story{
+    return process::Story{
         "", "its users or settings have changed since its start, and its aclfile may lack that",
-        "run ACL SAVE and CONFIG REWRITE, then " + control::Command({"restart", volume})};
+        "run ACL SAVE and CONFIG REWRITE, then " + process::Command({"restart", volume})};
   }
   RETURN_IF_ERROR(session.Call({"CONFIG", "REWRITE"}).status());
   return std::nullopt;
@@ -118,10 +118,10 @@ PauseObjection FindPauseObjection(const IdleServer& server) {
     if (!absl::IsUnauthenticated(response.status())) break;
   }
   if (response.ok()) return *response;
-  return control::Story{
+  return process::Story{
       "", absl::StrCat("Hexad cannot check what a pause would lose: ", response.status().message()),
       absl::IsUnauthenticated(response.status()) ? server.logins.back().login_help
-                                                 : control::Command({"logs", server.volume})};
+                                                 : process::Command({"logs", server.volume})};
 }
 
 }  // namespace
@@ -130,7 +130,7 @@ absl::Status CheckMayPause(const IdleServer& server) {
   PauseObjection objection = FindPauseObjection(server);
   if (!objection) return absl::OkStatus();
   objection->what = absl::StrCat(server.engine, " on volume ", server.volume, " stays awake");
-  return control::Failed(absl::StatusCode::kFailedPrecondition, *objection);
+  return process::Failed(absl::StatusCode::kFailedPrecondition, *objection);
 }
 
 }  // namespace hexad::launcher

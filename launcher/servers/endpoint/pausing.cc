@@ -19,10 +19,10 @@
 namespace hexad::launcher {
 namespace {
 
-control::Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
+process::Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
   return {"the server of volume " + volume + " to finish pausing or waking",
           servers::SupervisorCore::kStopTimeout + 3 * servers::SupervisorCore::kFlushTimeout,
-          control::Command({"logs", volume}), local.options().interrupted};
+          process::Command({"logs", volume}), local.options().interrupted};
 }
 
 absl::Status RemovePauseMarker(const ClusterDir& dir, const std::string& volume) {
@@ -65,9 +65,9 @@ absl::Status WakeServer(const LocalCluster& local, const std::string& volume, Fi
   const ClusterDir& dir = local.dir();
   // A command and the endpoint may race.
   FileLock starting(dir.server_folder(volume) + "/wake.lock");
-  const control::Wait wait = WaitForPauseOrWake(local, volume);
-  absl::Status done = control::WaitUntil(wait, [&] { return awake.TryShare(); });
-  if (done.ok()) done = control::WaitUntil(wait, [&] { return starting.TryAcquire(); });
+  const process::Wait wait = WaitForPauseOrWake(local, volume);
+  absl::Status done = process::WaitUntil(wait, [&] { return awake.TryShare(); });
+  if (done.ok()) done = process::WaitUntil(wait, [&] { return starting.TryAcquire(); });
   if (!done.ok()) return done;
   done = EnsureSupervisors(local, volume);
   // Last, so that a failed wake is repeated. One supervisor of the primary is enough to serve.
@@ -101,7 +101,7 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
 absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {
   const ClusterDir& dir = local.dir();
   const absl::Status released =
-      control::WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
+      process::WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
         const auto process = dir.Remembered(kEndpoint);
         if (!process || absl::IsNotFound(Signal(*process, SIGCONT))) return true;
         const auto report = endpoint::QueryEndpoint(dir.folder(), volume);

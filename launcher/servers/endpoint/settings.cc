@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 
 namespace hexad::launcher {
@@ -15,9 +15,9 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
   endpoint.max_lag_ms = change.max_lag_ms.value_or(endpoint.max_lag_ms);
   endpoint.pool_size = change.pool_size.value_or(endpoint.pool_size);
   if (change.pool_size && !endpoint.pool)
-    return control::WrongUsage({"--pool-size needs a pool", "this server has none", "add --pool"});
+    return process::WrongUsage({"--pool-size needs a pool", "this server has none", "add --pool"});
   if (change.max_lag_ms && endpoint.replicas == 0) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--max-lag needs replicas", "this server has none", "add --replicas N"});
   }
   return absl::OkStatus();
@@ -26,14 +26,14 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
 absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change) {
   const bool has_replicas = change.replicas.value_or(0) > 0;
   if ((engine == "mariadb" || engine == "mysql") && (has_replicas || change.max_lag_ms)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {FindEngine(engine)->title + " has no read replicas",
          "its binary log would double the syncs of each commit, and a replica's pages "
          "differ from the primary's, so it could not share the volume",
-         "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});
+         "read from a clone: " + process::Command({"clone", "VOLUME", "NAME"})});
   }
   if (engine != "postgres" && (change.pool.value_or(false) || change.pool_size)) {
-    return control::WrongUsage(
+    return process::WrongUsage(
         {"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
   }
   return absl::OkStatus();

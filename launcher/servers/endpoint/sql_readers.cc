@@ -3,16 +3,16 @@
 #include <array>
 #include <utility>
 
-#include "control/base/explain.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
 #include "launcher/volumes.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kReaderCheckInterval{500};
-constexpr control::Millis kReaderCheckTimeout{1'000};
+constexpr process::Millis kReaderCheckInterval{500};
+constexpr process::Millis kReaderCheckTimeout{1'000};
 // A withdrawal closes sessions, so neither a late response nor the survey after a backtrack of
 // another volume must cause it. Meanwhile the replica refuses statements by itself.
 constexpr int kMaxMissedReaderChecks = 5;

@@ -39,7 +39,7 @@ using servers::ServerHealth;
 using servers::ServerObservation;
 using servers::ServerPhase;
 
-constexpr control::Millis kRunCheckInterval{2'000};
+constexpr process::Millis kRunCheckInterval{2'000};
 
 std::string ReadServerSecret(const CandidateOptions& options, const std::string& name) {
   return hexad::process::ReadFile(options.secrets_dir + "/" + name).value_or("");
@@ -84,7 +84,7 @@ class HostSite final : public servers::ServerSite {
     launcher_.say(
         absl::StrCat("hexad serve", options_.is_clone ? " " + options_.volume : "", ": ", line));
   }
-  void Log(const control::Story& story) const {
+  void Log(const process::Story& story) const {
     Log(absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why,
                      story.next.empty() ? "" : ".  Next: ", story.next));
   }
@@ -92,7 +92,7 @@ class HostSite final : public servers::ServerSite {
   // Logs an error unless it is the topic's previous one.
   void Warn(const std::string& topic, const absl::Status& status) {
     if (std::exchange(warned_[topic], status) != status && !status.ok())
-      Log(control::StoryOf(status));
+      Log(process::StoryOf(status));
   }
 
   absl::Status Follow() override {
@@ -104,8 +104,8 @@ class HostSite final : public servers::ServerSite {
       if (pids.size() > 1) subject.server = pids[1];
     }
     checked_ = check_.Exchange(std::move(subject));
-    const std::optional<control::Story>& obstacle = checked_.fitness.obstacle;
-    Warn("fitness", obstacle ? control::Refused(
+    const std::optional<process::Story>& obstacle = checked_.fitness.obstacle;
+    Warn("fitness", obstacle ? process::Refused(
                                    {"this host is not fit to serve", obstacle->why, obstacle->next})
                              : absl::OkStatus());
     if (run_ && !checked_.disk_failed) log_.Relay();
@@ -117,11 +117,11 @@ class HostSite final : public servers::ServerSite {
     const std::optional<absl::Status> read = watch_.last_read();
     if (!read) return;
     const bool is_empty = absl::IsNotFound(*read);
-    control::Story trouble = control::StoryOf(*read);
+    process::Story trouble = process::StoryOf(*read);
     if (is_empty) trouble.what = "volume " + options_.volume + " has no server";
     Warn("register",
          read->ok() ? *read
-                    : control::Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
+                    : process::Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
     spec_asked_at_ = watch_.asked_at();  // first, so that it is not newer than the spec
     control::ServerSpec latest = watch_.latest();
@@ -135,7 +135,7 @@ class HostSite final : public servers::ServerSite {
     const bool yields = spec_.adjusted_in == spec_.generation &&
                         std::ranges::count(spec_.yielding, options_.advertise) > 0;
     held_until_ = control::IsHeld(spec_) || yields ? MonotonicMillis() + control::kHoldTimeout
-                                                   : control::Millis();
+                                                   : process::Millis();
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
@@ -220,14 +220,14 @@ class HostSite final : public servers::ServerSite {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
-      if (!renewed.ok()) notices.push_back(control::StoryOf(renewed).what);
+      if (!renewed.ok()) notices.push_back(process::StoryOf(renewed).what);
       if (run.options.is_stuck()) notices.emplace_back("its saved options are not applied yet");
       engine_version_ = RecipeVersion(serving.recipe_dir);
       if (!checked_.notice.empty()) notices.push_back(checked_.notice);
       report_.notice = absl::StrJoin(notices, "; ");
       report_.findings = run.inspection.Poll(run.process->engine(), serving, run.process->mount());
       if (!endpoint_.objection().ok())
-        report_.findings.notes.push_back(control::StoryOf(endpoint_.objection()));
+        report_.findings.notes.push_back(process::StoryOf(endpoint_.objection()));
     }
   }
 
@@ -250,7 +250,7 @@ class HostSite final : public servers::ServerSite {
       exit.cause_of_failed_start = {
           "", absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
           "choose another one: " +
-              control::Command({process.engine().name, options_.volume, "--port", "PORT"})};
+              process::Command({process.engine().name, options_.volume, "--port", "PORT"})};
     }
     return exit;
   }
@@ -262,7 +262,7 @@ class HostSite final : public servers::ServerSite {
     report_.notice.clear();
   }
 
-  void Announce(control::Story& story, Severity severity) override {
+  void Announce(process::Story& story, Severity severity) override {
     if (severity == Severity::kRoutine) return Log(story.what);
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
@@ -320,7 +320,7 @@ class HostSite final : public servers::ServerSite {
     if (run_ && run_->revision == revision_ && report_.phase == Phase::kServing) {
       const OptionResult result = run_->options.Step(*run_->process, spec_);
       Warn("options", result.problem);
-      options = {result.state, control::StoryOf(result.problem)};
+      options = {result.state, process::StoryOf(result.problem)};
     }
     options.version = engine_version_;
     return options;
@@ -353,7 +353,7 @@ class HostSite final : public servers::ServerSite {
 
   void SendReport() {
     control::Candidate report = report_;
-    if (report.notice.empty()) report.notice = control::StoryOf(endpoint_.problem()).what;
+    if (report.notice.empty()) report.notice = process::StoryOf(endpoint_.problem()).what;
     control::AnnounceCandidate(options_.volume, report);
     // The read carries the report. After a takeover it also shows whether our spec is still current.
     if (report.endpoint)
@@ -378,7 +378,7 @@ class HostSite final : public servers::ServerSite {
   HostCheck::Result checked_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;
-  control::Millis spec_asked_at_{};
+  process::Millis spec_asked_at_{};
   bool knows_spec_ = false;
   uint64_t revision_ = 0;
   std::optional<MountRun> run_;
@@ -386,10 +386,10 @@ class HostSite final : public servers::ServerSite {
   std::string refreshed_for_;
   std::string engine_version_;
   std::map<std::string, absl::Status> warned_;  // by topic
-  control::Millis next_check_{};
-  control::Story earlier_failure_;  // under the previous spec: it explains a rollback
-  control::Millis earlier_failure_until_{};
-  control::Millis held_until_{};
+  process::Millis next_check_{};
+  process::Story earlier_failure_;  // under the previous spec: it explains a rollback
+  process::Millis earlier_failure_until_{};
+  process::Millis held_until_{};
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/supervisor_times.h"
-#include "metrics/add_sample.h"
+#include "process/metrics/add_sample.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -58,7 +58,7 @@ void CandidateMetrics::Set(const std::string& volume, const control::Candidate& 
 }
 
 void CandidateMetrics::Retire(const std::string& volume) {
-  const control::Millis now = MonotonicMillis();
+  const process::Millis now = MonotonicMillis();
   const absl::MutexLock lock(&mutex_);
   std::erase_if(volumes_, [now](const auto& one) { return now >= one.second.shown_until; });
   volumes_[volume] = {.shown_until = now + std::chrono::minutes(10)};

@@ -10,9 +10,9 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "control/base/wait.h"
 #include "control/servers/candidates.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
+#include "process/wait.h"
 #include "servers/core/router.h"
 
 namespace hexad::launcher {
@@ -38,7 +38,7 @@ class CandidateMetrics {
     control::Candidate own = {};
     bool is_wanted = false;
     std::optional<endpoint::EndpointState> endpoint = {};
-    control::Millis shown_until = control::Millis::max();
+    process::Millis shown_until = process::Millis::max();
   };
 
   metrics::MetricsServer::Families Collect();

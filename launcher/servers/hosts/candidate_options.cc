@@ -6,11 +6,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
-#include "process/tls/program_tls.h"
+#include "process/wait.h"
+#include "proto/tls/program_tls.h"
 
 namespace hexad::launcher {
 
@@ -24,20 +24,20 @@ absl::Status CheckCandidateOptions(CandidateOptions& options) {
   };
   if (host.empty() || host.size() > kMaxHostBytes || host.front() == '-' ||
       !std::ranges::all_of(host, is_legal)) {
-    return control::WrongUsage({"--advertise is not a host name or IP address", "", help});
+    return process::WrongUsage({"--advertise is not a host name or IP address", "", help});
   }
   const auto metrics = topology::ParseListenAddress(options.metrics);
   if (!options.metrics.empty() && (!metrics || metrics->port + kMountMetricsOffset > UINT16_MAX)) {
-    return control::WrongUsage({"--metrics is not HOST:PORT",
+    return process::WrongUsage({"--metrics is not HOST:PORT",
                                 absl::StrCat("the mount also needs PORT + ", kMountMetricsOffset),
                                 help});
   }
   if (!options.listen.empty() && !topology::ParseListenAddress(options.listen)) {
-    return control::WrongUsage({"--listen is not HOST:PORT", "", help});
+    return process::WrongUsage({"--listen is not HOST:PORT", "", help});
   }
   // Without secrets the server would have no password.
   if (options.secrets_dir.empty() || options.state_dir.empty()) {
-    return control::WrongUsage({"--secrets and --state-dir must name directories", "", help});
+    return process::WrongUsage({"--secrets and --state-dir must name directories", "", help});
   }
   std::error_code error;
   for (std::string* path :
@@ -56,17 +56,17 @@ absl::Status CheckCandidateOptions(CandidateOptions& options) {
 absl::StatusOr<HostProcess> StartHostProcess(const CandidateOptions& options) {
   // This process serves no gRPC.
   RETURN_IF_ERROR(
-      process::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0").status());
+      proto::tls::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0").status());
   control::ClusterSpec cluster;
   cluster.source = options.topology;
   ASSIGN_OR_RETURN(cluster.topology, topology::LoadTopology(options.topology));
   cluster.topology.tls_dir = options.tls_dir;
   FileLock lock = ServeLock(options.state_dir);
   // A clone manager takes it for a moment, to see whether the candidate runs.
-  const absl::Status locked = control::WaitUntil({"its lock", control::Millis(500), ""},
+  const absl::Status locked = process::WaitUntil({"its lock", process::Millis(500), ""},
                                                  [&lock] { return lock.TryAcquire(); });
   if (absl::IsDeadlineExceeded(locked)) {
-    return control::Refused(
+    return process::Refused(
         {"another hexad serve uses " + options.state_dir, "", "give each one its own --state-dir"});
   }
   RETURN_IF_ERROR(locked);

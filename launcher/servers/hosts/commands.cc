@@ -9,7 +9,6 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/micros_since.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/servers/server_wait.h"
@@ -22,6 +21,7 @@
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/time_travel.h"
+#include "process/micros_since.h"
 #include "process/status_macros.h"
 #include "servers/core/replica_lease.h"
 #include "servers/engines/server_url.h"
@@ -37,9 +37,9 @@ absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std
                                       const std::string& volume) {
   auto spec = ReadSpecOrNone(cluster, volume);
   if (!spec.ok() || spec->engine == engine) return spec;
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                          control::Command({"status"})});
+                          process::Command({"status"})});
 }
 
 // REQUIRES: the first candidate serves, unless the server is paused.
@@ -138,7 +138,7 @@ struct UnclaimedMount {
 // The volume's writing mount, unless a candidate reports that it has the volume.
 absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::Cluster& cluster,
                                                                  const std::string& volume) {
-  constexpr control::Millis kFindMountTimeout{2'000};
+  constexpr process::Millis kFindMountTimeout{2'000};
   auto callers = control::ListCallers(cluster, kFindMountTimeout);
   if (!callers.ok()) return callers.status();
   const std::vector<Candidate> candidates = control::CandidatesOf(*callers, volume);
@@ -158,7 +158,7 @@ absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::stri
   if (!found.ok()) return found.status();
   const std::optional<UnclaimedMount>& mount = *found;
   if (!mount || mount->directory != kServerFolder) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("the server of volume ", volume, " still runs on ", mount->host),
        "it is marked as stopped, but hexad serve on that host does not respond",
@@ -239,7 +239,7 @@ absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string
   if (!found.ok()) return found.status();
   const std::optional<UnclaimedMount>& mount = *found;
   if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
        "its files would change while programs have them open", "unmount it there"});
@@ -247,15 +247,15 @@ absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string
 
 absl::Status CheckPathsOnHosts(const ServerRequest& request) {
   if (!request.cache.directory.empty()) {
-    return control::Refused({"--cache-dir does not apply to a cluster on hosts",
+    return process::Refused({"--cache-dir does not apply to a cluster on hosts",
                              "each host chooses its own directory",
                              "set CACHE_DIR in /etc/default/hexad on the hosts"});
   }
   if (request.program_dir.empty()) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {"--bin does not apply to a server on hosts",
        "hosts take their programs' paths only from their bundles",
-       control::Command({"init", "--bin", request.engine + "=" + request.program_dir}) +
+       process::Command({"init", "--bin", request.engine + "=" + request.program_dir}) +
            ", and join each host"});
 }
 
@@ -266,11 +266,11 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
   auto server = AwaitServerOnHosts(launcher, wanted, change->managers);
   if (absl::IsNotFound(server.status()) && !wanted.spec.origin.empty()) {
     const auto pod = launcher.record().deployment.FirstPod();
-    return control::Failed(absl::StatusCode::kNotFound,
-                           {control::StoryOf(server.status()).what,
+    return process::Failed(absl::StatusCode::kNotFound,
+                           {process::StoryOf(server.status()).what,
                             "its settings are saved, but no host runs hexad-clones",
                             (pod ? pod->HelmUpgrade("--set clones.replicas=3")
-                                 : control::Command({"init"}) + ", and join each host") +
+                                 : process::Command({"init"}) + ", and join each host") +
                                 "; then repeat this command"});
   }
   if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
@@ -292,7 +292,7 @@ absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::stri
                    control::SwitchOver(launcher.cluster(), volume, before, host));
   auto server = AwaitServerOnHosts(launcher, {.volume = volume, .spec = spec}, 0);
   if (!server.ok() || server->address == Candidate{.name = host}.Address(spec.port)) return server;
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kUnavailable,
       {host + " did not take over", server->summary, control::CandidateLogCommand(host, volume)});
 }
@@ -334,13 +334,13 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   const bool holds = !spec->stopped && (spec->endpoint.exists() || !spec->upgrade.version.empty());
   if (!spec->stopped) PauseExpiry(launcher, volume);
   const absl::Status held = holds ? HoldServerOnHosts(cluster, server) : absl::OkStatus();
-  const uint64_t hold_us = control::MicrosSince(began);
+  const uint64_t hold_us = process::MicrosSince(began);
   const auto answer = held.ok() ? control::Backtrack(cluster, volume, target) : held;
   began = std::chrono::steady_clock::now();
   const absl::Status released =
       server.spec != *spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
   // Also after a stop or their removal, which a replica that is cut off has not seen.
-  const control::Millis lease(
+  const process::Millis lease(
       spec->endpoint.replica_port == 0 ? 0 : endpoint::ReplicaLease::WaitAfterChange().millis());
   const absl::Cleanup await_leases = [end = std::chrono::steady_clock::now() + lease] {
     std::this_thread::sleep_until(end);
@@ -364,7 +364,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   result.server = std::move(server);
   // Without a hold, the backtrack mostly waits for the server's lease.
   result.stop_us = holds ? hold_us : answer->backtrack_us();
-  result.start_us = control::MicrosSince(began);
+  result.start_us = process::MicrosSince(began);
   return result;
 }
 

@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/endpoint/pause_check.h"
 #include "launcher/servers/hosts/host_login.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -20,13 +20,13 @@ namespace {
 using control::Candidate;
 
 // Other hosts learn of a stop within two of their polls.
-constexpr control::Millis kPeerNoticeTimeout{3'000};
+constexpr process::Millis kPeerNoticeTimeout{3'000};
 
-constexpr control::Millis kFirstReadTimeout{10'000};  // for the clients of a clone that wakes
+constexpr process::Millis kFirstReadTimeout{10'000};  // for the clients of a clone that wakes
 
-control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
-  if (is_changing) return control::Millis(50);
-  return control::Millis(has_clients ? 500 : 1'000);
+process::Millis PeerPollInterval(bool is_changing, bool has_clients) {
+  if (is_changing) return process::Millis(50);
+  return process::Millis(has_clients ? 500 : 1'000);
 }
 
 absl::Status CheckHostServerMayPause(const CandidateOptions& options, const std::string& engine,
@@ -34,7 +34,7 @@ absl::Status CheckHostServerMayPause(const CandidateOptions& options, const std:
   if (own.pids.size() < 2) return absl::UnavailableError("its process is unknown");
   ASSIGN_OR_RETURN(PrimaryAccess login, WithHostLogin({.port = own.port}, options.secrets_dir));
   login.login_help = "a restart gives it the cluster's password again: " +
-                     control::Command({"restart", options.volume});
+                     process::Command({"restart", options.volume});
   return CheckMayPause({.engine = engine,
                         .volume = options.volume,
                         .pid = own.pids[1],
@@ -95,9 +95,9 @@ absl::Status HostEndpoint::Listen(const control::ServerSpec& spec, endpoint::Rou
   std::string next = "free that port";
   if (port == spec.port) {
     next += ", or choose another one: " +
-            control::Command({spec.engine, options_.volume, "--port", "PORT"});
+            process::Command({spec.engine, options_.volume, "--port", "PORT"});
   }
-  return control::Failed(absl::StatusCode::kUnavailable,
+  return process::Failed(absl::StatusCode::kUnavailable,
                          {std::string(listens.status().message()), "", next});
 }
 
@@ -134,7 +134,7 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
 }
 
 void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
-                        control::Millis now) {
+                        process::Millis now) {
   if (spec.stopped || !spec.endpoint.exists()) {
     if (endpoint_ || !listen_error_.ok()) Close();
     readers_.StopReplica();
@@ -186,7 +186,7 @@ bool HostEndpoint::StepPause(const control::ServerSpec& spec, const OwnServer& o
       pause_check_ =
           std::async(std::launch::async, CheckHostServerMayPause, options_, spec.engine, own);
     }
-  } else if (pause_check_.wait_for(control::Millis(0)) == std::future_status::ready) {
+  } else if (pause_check_.wait_for(process::Millis(0)) == std::future_status::ready) {
     objection_ = pause_check_.get();
     has_passed_check_ = is_idle && objection_.ok() && own.epoch == checked_epoch_;
     if (is_idle && !has_passed_check_) endpoint_->NoteRunning();
@@ -219,7 +219,7 @@ void HostEndpoint::StopAccepting() {
   endpoint_->StopListening(endpoint::Route::kReader);
 }
 
-bool HostEndpoint::SuspendIfUnused(control::Millis now) {
+bool HostEndpoint::SuspendIfUnused(process::Millis now) {
   if (!endpoint_ || now - used_at_ < kPeerNoticeTimeout || pools_.state().is_running) return false;
   used_at_ = now;
   StopAccepting();
@@ -227,7 +227,7 @@ bool HostEndpoint::SuspendIfUnused(control::Millis now) {
 }
 
 bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers,
-                            control::Millis now) {
+                            process::Millis now) {
   if (!endpoint_ || !own.must_stop || !own.is_ready) {
     stop_began_.reset();
     drain_began_.reset();
@@ -259,8 +259,8 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
 
 // A lost host closes nothing. Its clients must reconnect, because only that wakes another server.
 void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool has_server,
-                                     control::Millis now) {
-  constexpr control::Millis kGrace{2'000};  // with the silence before it, longer than a lease
+                                     process::Millis now) {
+  constexpr process::Millis kGrace{2'000};  // with the silence before it, longer than a lease
   if (!endpoint_ || last_peer_.empty()) return;
   if (std::ranges::count(peers, last_peer_, &Candidate::name) > 0) {
     last_peer_heard_ = now;
@@ -271,7 +271,7 @@ void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool h
 }
 
 void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServer& own,
-                         control::Millis now) {
+                         process::Millis now) {
   if (!endpoint_ || upstream == upstream_ || now < route_retry_at_) return;
   endpoint_->Withdraw(endpoint::kWriterIndex);
   route_error_ = absl::OkStatus();
@@ -292,7 +292,7 @@ void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServe
     upstream_ = upstream;
   } else {
     route_retry_at_ =
-        MonotonicMillis() + control::Millis(1'000);  // resolving a name blocks the loop
+        MonotonicMillis() + process::Millis(1'000);  // resolving a name blocks the loop
   }
 }
 

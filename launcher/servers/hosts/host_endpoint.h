@@ -29,7 +29,7 @@ struct OwnServer {
   int port = 0;
   uint32_t epoch = 0;
   control::Candidate report = {};   // of the last step
-  control::Millis spec_asked_at{};  // RegisterWatch::asked_at
+  process::Millis spec_asked_at{};  // RegisterWatch::asked_at
 };
 
 class HostEndpoint {
@@ -37,12 +37,12 @@ class HostEndpoint {
   HostEndpoint(CandidateOptions options, control::Connections nodes, LogRelay::Sink log);
 
   // Call it at every step of the candidate's loop.
-  void Step(const control::ServerSpec& spec, const OwnServer& own, control::Millis now);
+  void Step(const control::ServerSpec& spec, const OwnServer& own, process::Millis now);
   void NoteFailedStart() { router_.NoteFailedStart(); }
   servers::Listeners& listeners() { return listeners_; }
   // Whether the server has been paused for a while, and no client is connected. If so, new clients
   // wait in listeners() until the next step.
-  bool SuspendIfUnused(control::Millis now);
+  bool SuspendIfUnused(process::Millis now);
 
   // As of the last step.
   bool may_run() const { return may_run_; }          // false while the server pauses or is paused
@@ -67,10 +67,10 @@ class HostEndpoint {
   bool StepPause(const control::ServerSpec& spec, const OwnServer& own);
   // Returns whether our server still gets new clients.
   bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
-                control::Millis now);
+                process::Millis now);
   void CloseLostSessions(const std::vector<control::Candidate>& peers, bool has_server,
-                         control::Millis now);
-  void Route(const std::optional<Upstream>& upstream, const OwnServer& own, control::Millis now);
+                         process::Millis now);
+  void Route(const std::optional<Upstream>& upstream, const OwnServer& own, process::Millis now);
   void Report(const HostRouter::Decision& decision, bool may_pause);
 
   const CandidateOptions options_;
@@ -87,11 +87,11 @@ class HostEndpoint {
 
   std::optional<Upstream> upstream_;
   std::string last_peer_;  // that got clients
-  control::Millis last_peer_heard_{};
-  control::Millis route_retry_at_{};
-  std::optional<control::Millis> stop_began_;
-  std::optional<control::Millis> drain_began_;
-  control::Millis used_at_;
+  process::Millis last_peer_heard_{};
+  process::Millis route_retry_at_{};
+  std::optional<process::Millis> stop_began_;
+  std::optional<process::Millis> drain_began_;
+  process::Millis used_at_;
   uint64_t wakes_ = 0;
   bool may_run_ = true;
   bool delays_stop_ = false;

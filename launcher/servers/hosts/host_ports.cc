@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 
 namespace hexad::launcher {
@@ -40,10 +40,10 @@ absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spe
     used.merge(other.Ports());
     if (!other.stopped) running.merge(other.Ports());
     if (!running.contains(spec.port)) continue;
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kFailedPrecondition,
         {absl::StrCat("port ", spec.port, " belongs to the server of volume ", name), "",
-         "choose another one: " + control::Command({spec.engine, volume, "--port", "PORT"})});
+         "choose another one: " + process::Command({spec.engine, volume, "--port", "PORT"})});
   }
   const bool is_clone = spec.clone_id != 0;
   const control::PortRange range = is_clone ? clones.range : control::PortRange{1024, UINT16_MAX};
@@ -73,12 +73,12 @@ absl::Status AssignHostPorts(const std::string& volume, control::ServerSpec& spe
                                  : kFirstInternalPortOnHosts);
   }
   if (has_all) return absl::OkStatus();
-  return control::Refused(
+  return process::Refused(
       {"no port is left for volume " + volume,
        absl::StrCat("other servers have ", range.first, " to ", range.last,
                     ", and stopped ones keep theirs"),
-       absl::StrCat(control::Command({"volume", "drop", "CLONE"}), ", or widen the range: ",
-                    control::Command({"init", "--clone-ports", "FIRST-LAST"}))});
+       absl::StrCat(process::Command({"volume", "drop", "CLONE"}), ", or widen the range: ",
+                    process::Command({"init", "--clone-ports", "FIRST-LAST"}))});
 }
 
 bool SharesPort(const std::string& volume, const control::ServerSpec& spec,

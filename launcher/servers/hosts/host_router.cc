@@ -5,7 +5,7 @@
 
 namespace hexad::launcher {
 
-HostRouter::Decision HostRouter::Step(const Input& input, control::Millis now) {
+HostRouter::Decision HostRouter::Step(const Input& input, process::Millis now) {
   using control::Candidate;
   using Phase = control::CandidatePhase;
   const control::ServerSpec& spec = input.spec;

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "control/server_register.h"
 #include "control/servers/candidates.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 
@@ -41,11 +41,11 @@ class HostRouter {
   };
 
   // Longer than any report that is still heard.
-  static constexpr control::Millis kOwnEpochKeptFor{10'000};
+  static constexpr process::Millis kOwnEpochKeptFor{10'000};
   // A client may give up before the wake that it asked for has begun, and retry.
-  static constexpr control::Millis kWakeOutlivesClient{10'000};
+  static constexpr process::Millis kWakeOutlivesClient{10'000};
 
-  Decision Step(const Input& input, control::Millis now);
+  Decision Step(const Input& input, process::Millis now);
   // Then it wants a server until one has served, also without clients.
   void NoteFailedStart() { has_failed_ = true; }
   // Some host has served the current settings. Until then the server is started without a client.
@@ -56,8 +56,8 @@ class HostRouter {
   bool has_served_ = false;
   bool has_failed_ = false;
   uint32_t own_epoch_ = 0;
-  control::Millis own_epoch_until_{};
-  control::Millis wake_until_{};
+  process::Millis own_epoch_until_{};
+  process::Millis wake_until_{};
 };
 
 }  // namespace hexad::launcher

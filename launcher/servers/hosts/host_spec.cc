@@ -46,7 +46,7 @@ bool HoldsCredentials(const ServerOption& option) {
 absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::string>& words) {
   for (const ServerOption& option : engine.parse(words)) {
     if (!HoldsCredentials(option)) continue;
-    return control::WrongUsage(
+    return process::WrongUsage(
         {absl::StrCat("cannot save the ", engine.title, " option ", option.name, " on hosts"),
          "it appears to contain a password, and every client of the cluster can read saved options",
          "set it in the server's own configuration (docs/guides/databases.md, Settings)"});
@@ -73,10 +73,10 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     return one.first != request.volume && one.second.clone_id != 0 && !one.second.stopped;
   });
   if (is_clone && std::cmp_greater_equal(others, control::kMaxServedClones)) {
-    return control::Refused(
+    return process::Refused(
         {"cannot serve volume " + request.volume,
          absl::StrCat("the hosts serve ", others, " clones, which is the limit"),
-         control::Command({spec.engine, "CLONE", "--stop"})});
+         process::Command({spec.engine, "CLONE", "--stop"})});
   }
   spec.port = request.port.value_or(is_clone && !clones.range.Contains(old.port) ? 0 : old.port);
   RETURN_IF_ERROR(AssignHostPorts(request.volume, spec, all, clones));
@@ -108,12 +108,12 @@ absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
       std::ranges::count(engine->parse(spec.options), "hexad.hba", &ServerOption::name) > 0;
   for (const control::Candidate& candidate : candidates) {
     if (has_rules && !candidate.fitness) {
-      return control::Refused({candidate.name + " would ignore hexad.hba",
+      return process::Refused({candidate.name + " would ignore hexad.hba",
                                "it runs an older release",
                                "upgrade that host (docs/guides/upgrades.md)"});
     }
     if (candidate.endpoint || !spec.endpoint.exists()) continue;
-    return control::Refused(
+    return process::Refused(
         {candidate.name + " cannot run an endpoint",
          "its hexad serve is of an older release, which would ignore --pool and --pause-after",
          "upgrade that host (docs/guides/upgrades.md)"});

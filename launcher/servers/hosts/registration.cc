@@ -60,7 +60,7 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   const bool has_units =
       !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &Candidate::is_clone);
   if (is_listed && !has_units && spec.clone_id != 0) {
-    return control::Refused(
+    return process::Refused(
         {"no host has a unit for volume " + before.volume + " yet", "it keeps running as a clone",
          deployment.FirstPod() ? "wait for its pods" : "join each host with its new bundle"});
   }
@@ -83,7 +83,7 @@ absl::Status CheckReplicasFit(const Launcher& launcher, int replicas) {
   if (replicas == 0) return absl::OkStatus();
   const size_t hosts = launcher.record().deployment.hosts.size();
   if (static_cast<size_t>(replicas) > hosts) {
-    return control::WrongUsage({absl::StrCat(replicas, " replicas do not fit on ", hosts, " hosts"),
+    return process::WrongUsage({absl::StrCat(replicas, " replicas do not fit on ", hosts, " hosts"),
                                 "each host runs at most one", absl::StrCat("--replicas ", hosts)});
   }
   return control::RequireLevel(launcher.cluster(), kClonesOnHostsLevel, "a replica on hosts");

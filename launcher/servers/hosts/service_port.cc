@@ -25,10 +25,10 @@ ServicePort::ServicePort(const CandidateOptions& options, const control::Connect
       watch_(nodes, options.volume),
       forwarder_(std::move(forwarder)) {}
 
-absl::Status ServicePort::Step(const control::ServerSpec& spec, control::Millis now) {
+absl::Status ServicePort::Step(const control::ServerSpec& spec, process::Millis now) {
   using Phase = control::CandidatePhase;
   const bool is_awaited = !spec.stopped && endpoint_.state().waiting > 0;
-  watch_.SetInterval(control::Millis(is_awaited ? 100 : 1'000));
+  watch_.SetInterval(process::Millis(is_awaited ? 100 : 1'000));
   const auto hosts = watch_.latest().value_or(std::vector<control::Candidate>());
   const control::Candidate* host = control::ActiveCandidateOf(hosts);
   if (host != nullptr && host->phase != Phase::kServing && host->phase != Phase::kUnresponsive)
@@ -42,7 +42,7 @@ absl::Status ServicePort::Step(const control::ServerSpec& spec, control::Millis 
     if (std::exchange(backend_, backend).address != backend.address)
       endpoint_.Remove(endpoint::kWriterIndex);
     offered_ = endpoint_.Offer(backend);
-    if (!offered_.ok()) retry_at_ = now + control::Millis(1'000);  // resolving a name blocks
+    if (!offered_.ok()) retry_at_ = now + process::Millis(1'000);  // resolving a name blocks
   }
   return offered_;
 }

@@ -20,7 +20,7 @@ class ServicePort {
               std::unique_ptr<endpoint::Forwarder> forwarder);
 
   // Clients wait while no host serves.
-  absl::Status Step(const control::ServerSpec& spec, control::Millis now);
+  absl::Status Step(const control::ServerSpec& spec, process::Millis now);
 
  private:
   const control::Candidate self_;
@@ -30,7 +30,7 @@ class ServicePort {
   endpoint::Endpoint endpoint_{*forwarder_, {}};
   endpoint::Backend backend_;  // the last that got clients
   absl::Status offered_;
-  control::Millis retry_at_{};
+  process::Millis retry_at_{};
 };
 
 }  // namespace hexad::launcher

@@ -12,14 +12,14 @@ absl::Status SaveBranchLogins(const Launcher& launcher, SavedServer server) {
   server.spec.upgrade = {};
   absl::Status saved = RunRecipeTask(launcher, server, "save-logins");
   if (saved.ok()) return saved;
-  const control::Story cause = control::StoryOf(saved);
-  return control::Failed(
+  const process::Story cause = process::StoryOf(saved);
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", server.volume,
                     " is stopped but not reset, because its passwords cannot be read"),
        cause.why.empty() ? cause.what : cause.why,
        absl::StrCat("repair it, or do without them: ",
-                    control::Command({"volume", "drop", server.volume, "--force"}),
+                    process::Command({"volume", "drop", server.volume, "--force"}),
                     ", and clone it again")});
 }
 

@@ -38,11 +38,11 @@ absl::StatusOr<CandidateOptionReport> AwaitOptionReport(const control::Cluster& 
                                                         const std::string& volume,
                                                         uint64_t generation) {
   CandidateOptionReport report{.state = OptionState::kNeedRestart};
-  absl::Status waited = control::WaitUntil(
-      {"the options of volume " + volume, control::Millis(45'000), "",
+  absl::Status waited = process::WaitUntil(
+      {"the options of volume " + volume, process::Millis(45'000), "",
        cluster.progress().interrupted},
       [&]() -> absl::StatusOr<bool> {
-        std::this_thread::sleep_for(control::Millis(50));
+        std::this_thread::sleep_for(process::Millis(50));
         ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(cluster, volume));
         const Candidate* active = control::ActiveCandidateOf(candidates);
         if (active == nullptr || !active->options || active->generation > generation) return true;
@@ -73,7 +73,7 @@ absl::StatusOr<bool> TryOptionsOnHosts(const control::Cluster& cluster, const st
   const auto report = AwaitOptionReport(cluster, volume, current.generation);
   if (!report.ok() || report->state == OptionState::kRefused) {
     if (differ) RETURN_IF_ERROR(SaveWithoutRestart(cluster, volume, current, previous).status());
-    return report.ok() ? control::Failed(absl::StatusCode::kFailedPrecondition, report->refusal)
+    return report.ok() ? process::Failed(absl::StatusCode::kFailedPrecondition, report->refusal)
                        : report.status();
   }
   if (report->state == OptionState::kApplied)

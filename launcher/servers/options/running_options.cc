@@ -51,9 +51,9 @@ OptionResult ChangeRunningOptions(const Engine& engine, RunningOptions change) {
   std::filesystem::remove_all(serving.recipe_dir, ignored);
   const std::string who = absl::StrCat(engine.title, " on volume ", serving.volume);
   if (absl::IsFailedPrecondition(refusal)) {
-    control::Story story = control::StoryOf(refusal);
+    process::Story story = process::StoryOf(refusal);
     story.what = who + " keeps running with its previous options";
-    return {OptionState::kRefused, control::Failed(refusal.code(), story)};
+    return {OptionState::kRefused, process::Failed(refusal.code(), story)};
   }
   const std::string line = result.value_or(std::string(result.status().message()));
   if (line == "reloaded") return {OptionState::kApplied};

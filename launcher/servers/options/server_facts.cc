@@ -53,9 +53,9 @@ absl::StatusOr<ServerFacts> InspectServer(const Launcher& launcher, const std::s
   const auto spec = FindServerSpec(launcher, volume);
   if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
   if (!spec.ok() || spec->engine != engine) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                            control::Command({"status"})});
+                            process::Command({"status"})});
   }
   ServerFacts facts{*spec};
   const Engine& recipe = *FindEngine(engine);

@@ -17,11 +17,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/servers/users/server_filter.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "servers/engines/pool_access.h"
 #include "servers/engines/scripts.h"
@@ -30,9 +30,9 @@ namespace hexad::launcher {
 namespace {
 
 constexpr char kPoolProgram[] = "/usr/sbin/pgbouncer";
-constexpr control::Millis kPoolHangTimeout{10'000};
-constexpr control::Millis kPoolRestartDelay{1'000};
-constexpr control::Millis kPoolProblemShownFor{5'000};
+constexpr process::Millis kPoolHangTimeout{10'000};
+constexpr process::Millis kPoolRestartDelay{1'000};
+constexpr process::Millis kPoolProblemShownFor{5'000};
 
 // Descriptors 3 and 4 are PgBouncer's sockets, and a ServerFilter's follow.
 constexpr char kPreloadPoolFilter[] = R"sh(
@@ -87,7 +87,7 @@ uint32_t ConsoleSum(const ConsoleRows::value_type& row,
 
 absl::Status CheckPoolInstalled() {
   if (access(kPoolProgram, X_OK) == 0) return absl::OkStatus();
-  return control::Failed(absl::StatusCode::kNotFound,
+  return process::Failed(absl::StatusCode::kNotFound,
                          {"PgBouncer is not installed", absl::StrCat("--pool needs ", kPoolProgram),
                           "apt-get install pgbouncer"});
 }
@@ -103,11 +103,11 @@ absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
   auto listener = options.listen(absl::StrCat(options.host, ":", options.port));
   if (!listener.ok()) {
     if (PortIsFree(options.port)) return listener.status();
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat("port ", options.port, " is in use by ", WhoListensOn(options.port)), "",
          "choose another one: " +
-             control::Command({"postgres", options.serving.volume, "--port", "PORT"})});
+             process::Command({"postgres", options.serving.volume, "--port", "PORT"})});
   }
   endpoint::Socket wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!wake.is_open()) return absl::ErrnoToStatus(errno, "cannot create an eventfd");
@@ -155,7 +155,7 @@ PoolState Pool::state() const {
 }
 
 void Pool::Run() {
-  for (control::Millis launch_at{};;) {
+  for (process::Millis launch_at{};;) {
     const bool may_launch = !process_ && MonotonicMillis() >= launch_at;
     std::array<pollfd, 2> ready = {{{wake_.fd(), POLLIN, 0}, {listener_.fd(), POLLIN, 0}}};
     poll(ready.data(), may_launch ? 2 : 1, may_launch ? -1 : static_cast<int>(kSteadyTick.count()));
@@ -193,7 +193,7 @@ absl::StatusOr<bool> Pool::UpdateFiles() {
   if (!password.ok()) password = ReadPassword();
   if (!password.ok() && !absl::IsNotFound(password.status())) return password.status();
   tuning.tracks_statements = tracks_statements_;
-  if (capacity_.is_scarce()) tuning.idle_timeout = control::Millis(100);
+  if (capacity_.is_scarce()) tuning.idle_timeout = process::Millis(100);
   PoolFiles files = MakePoolFiles(options_, password.value_or(""), tuning);
   if (files == files_) return false;
   if (absl::Status saved = WritePoolFiles(files, options_.directory + "/config"); !saved.ok()) {
@@ -339,7 +339,7 @@ absl::Status Pool::StopIfUnused(const ProcessIdentity& process) {
 void Pool::Kill() {
   console_.Disconnect();
   const std::optional<ProcessIdentity> process = std::exchange(process_, std::nullopt);
-  while (process && Signal(*process, SIGKILL).ok()) std::this_thread::sleep_for(control::Millis(1));
+  while (process && Signal(*process, SIGKILL).ok()) std::this_thread::sleep_for(process::Millis(1));
 }
 
 }  // namespace hexad::launcher

@@ -24,8 +24,8 @@ namespace hexad::launcher {
 
 // How long a planned stop waits for the server's sessions. A pool closes each after its transaction.
 // Without one, this only lets a login finish that was just forwarded.
-constexpr control::Millis DrainTimeout(bool has_pool) {
-  return control::Millis(has_pool ? 5'000 : 250);
+constexpr process::Millis DrainTimeout(bool has_pool) {
+  return process::Millis(has_pool ? 5'000 : 250);
 }
 
 absl::Status CheckPoolInstalled();
@@ -78,7 +78,7 @@ class Pool {
   // Read around each restart, because a changed password reaches the server only then.
   absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) = ReadPassword();
   PoolState state_ ABSL_GUARDED_BY(mutex_);
-  control::Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
+  process::Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
 
   // Only for the thread.
   std::optional<ProcessIdentity> process_;
@@ -87,8 +87,8 @@ class Pool {
   bool has_short_lifetime_ = false;  // as set in the running PgBouncer
   bool tracks_statements_ = false;
   ServerCapacity capacity_;
-  control::Millis responded_{};
-  control::Millis used_{};
+  process::Millis responded_{};
+  process::Millis used_{};
   std::map<std::string, int> failed_logins_;  // observations, by database
 
   std::thread thread_;

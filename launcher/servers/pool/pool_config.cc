@@ -75,10 +75,10 @@ std::string PoolOptions::UpstreamHost() const {
   return is_wildcard ? "127.0.0.1" : HostPort{host, 0}.BareHost();
 }
 
-control::Millis PoolIdleTimeout(int64_t pause_after_ms) {
-  if (pause_after_ms == 0) return control::Millis(60'000);
-  return std::clamp(control::Millis(pause_after_ms / 2), control::Millis(100),
-                    control::Millis(10'000));
+process::Millis PoolIdleTimeout(int64_t pause_after_ms) {
+  if (pause_after_ms == 0) return process::Millis(60'000);
+  return std::clamp(process::Millis(pause_after_ms / 2), process::Millis(100),
+                    process::Millis(10'000));
 }
 
 PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/base/wait.h"
+#include "process/wait.h"
 #include "servers/endpoint/sockets.h"
 #include "servers/engines/serve_script.h"
 
@@ -29,12 +29,12 @@ struct PoolOptions {
 };
 
 // Idle server connections keep a server from pausing, so they are closed sooner then.
-control::Millis PoolIdleTimeout(int64_t pause_after_ms);
+process::Millis PoolIdleTimeout(int64_t pause_after_ms);
 
 // What can change while the pool has clients.
 struct PoolTuning {
   int size = 1;
-  control::Millis idle_timeout = PoolIdleTimeout(0);
+  process::Millis idle_timeout = PoolIdleTimeout(0);
   bool tracks_statements = false;  // PgBouncer prepares a client's statements again where needed
 };
 

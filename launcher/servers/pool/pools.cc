@@ -40,8 +40,8 @@ absl::Status Pools::Open(const control::ServerSpec& spec, const PoolOptions& sha
   return status;
 }
 
-void Pools::Step(const endpoint::EndpointState& endpoint, control::Millis now) {
-  constexpr control::Millis kRebalanceFor{1'000};
+void Pools::Step(const endpoint::EndpointState& endpoint, process::Millis now) {
+  constexpr process::Millis kRebalanceFor{1'000};
   const bool has_writer = endpoint.writer_generation.has_value();
   if (writer_) writer_->SetDraining(!has_writer);
   // Server connections would otherwise stay with the primary, or with the older replicas.

@@ -20,7 +20,7 @@ class Pools {
   // REQUIRES: the endpoint has released the public ports.
   absl::Status Open(const control::ServerSpec& spec, const PoolOptions& shared);
   // Drains each pool while a server behind it is leaving or missing.
-  void Step(const endpoint::EndpointState& endpoint, control::Millis now);
+  void Step(const endpoint::EndpointState& endpoint, process::Millis now);
 
   PoolState state() const;  // of both
 
@@ -28,7 +28,7 @@ class Pools {
   std::unique_ptr<Pool> writer_;
   std::unique_ptr<Pool> readers_;
   std::vector<int> replicas_;
-  control::Millis rebalance_until_{};
+  process::Millis rebalance_until_{};
 };
 
 }  // namespace hexad::launcher

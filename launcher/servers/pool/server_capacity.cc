@@ -22,9 +22,9 @@ absl::StatusOr<int> CountFreeConnections(const PrimaryAccess& server) {
   return absl::InternalError("the server returned no number of connections");
 }
 
-absl::Status ServerCapacity::Step(Use use, control::Millis now,
+absl::Status ServerCapacity::Step(Use use, process::Millis now,
                                   absl::FunctionRef<absl::StatusOr<int>()> count_free) {
-  constexpr control::Millis kAskInterval{500};
+  constexpr process::Millis kAskInterval{500};
   connections_ = use.connections;
   if (connections_ == 0) peak_ = 0;
   if (now >= ask_at_ && (use.is_refused || is_scarce() || connections_ > peak_)) {

@@ -20,7 +20,7 @@ class ServerCapacity {
 
   // Asks the server only if the pool has grown or is refused, so an idle server can pause. An error
   // if clients wait because the server is full.
-  absl::Status Step(Use use, control::Millis now,
+  absl::Status Step(Use use, process::Millis now,
                     absl::FunctionRef<absl::StatusOr<int>()> count_free);
   // Then idle connections should be closed.
   bool is_scarce() const { return connections_ > 4 && connections_ > limit_ * 3 / 4; }
@@ -30,7 +30,7 @@ class ServerCapacity {
   int peak_ = 0;     // of connections_ when the server was asked, since the pool was last empty
   int limit_ = 100;  // of connections_, given the server's other clients; at first its default
   bool is_full_ = false;
-  control::Millis ask_at_{};
+  process::Millis ask_at_{};
 };
 
 }  // namespace hexad::launcher

@@ -6,10 +6,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/servers/postgres/running_postgres.h"
 #include "launcher/servers/postgres/wal_findings.h"
 #include "launcher/servers/shards/shard_role.h"
+#include "process/messages/explain.h"
 #include "servers/engines/pool_access.h"
 #include "servers/replicas/postgres_session.h"
 
@@ -49,7 +49,7 @@ std::string WhyPoolAdmitsNobody(const Serving& serving) {
 
 std::future<control::ServerFindings> InspectPostgres(Serving serving, ProcessIdentity mount) {
   // Here, because the thread may outlast the statics that this reads.
-  std::string restart = control::Command({"restart", serving.volume});
+  std::string restart = process::Command({"restart", serving.volume});
   return RunDetached([serving = std::move(serving), mount = std::move(mount),
                       restart = std::move(restart)] {
     control::ServerFindings findings;

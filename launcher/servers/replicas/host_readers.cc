@@ -11,7 +11,7 @@ void HostReaders::StopReplica() {
   if (replica_->has_stopped()) replica_.reset();
 }
 
-void HostReaders::StepReplica(const control::ServerSpec& spec, control::Millis asked_at,
+void HostReaders::StepReplica(const control::ServerSpec& spec, process::Millis asked_at,
                               const Hosts& hosts, endpoint::Forwarder& forwarder) {
   const control::EndpointSpec& settings = spec.endpoint;
   const bool is_paused =
@@ -57,7 +57,7 @@ absl::Status HostReaders::Offer(const control::ServerSpec& spec, const Hosts& ho
                                         .address = host.Address(spec.endpoint.replica_port)}));
   }
   for (const int index : gone) endpoint.Withdraw(index);
-  if (may_offer && !offer_error_.ok()) retry_at_ = MonotonicMillis() + control::Millis(1'000);
+  if (may_offer && !offer_error_.ok()) retry_at_ = MonotonicMillis() + process::Millis(1'000);
   return offer_error_;
 }
 

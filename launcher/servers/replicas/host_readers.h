@@ -20,7 +20,7 @@ class HostReaders {
       : options_(std::move(options)), log_(std::move(log)) {}
 
   // `asked_at` is as for HostReplica::NoteRead. `forwarder` outlives this object.
-  void StepReplica(const control::ServerSpec& spec, control::Millis asked_at, const Hosts& hosts,
+  void StepReplica(const control::ServerSpec& spec, process::Millis asked_at, const Hosts& hosts,
                    endpoint::Forwarder& forwarder);
   void StopReplica();
   absl::Status Offer(const control::ServerSpec& spec, const Hosts& hosts,
@@ -33,7 +33,7 @@ class HostReaders {
   std::unique_ptr<HostReplica> replica_;
   std::set<int> offered_;
   absl::Status offer_error_;
-  control::Millis retry_at_{};
+  process::Millis retry_at_{};
 };
 
 }  // namespace hexad::launcher

@@ -15,9 +15,9 @@ namespace hexad::launcher {
 namespace {
 
 // Longer than a report needs to reach another host or a command.
-constexpr control::Millis kReplicaNewsShownFor{3'000};
+constexpr process::Millis kReplicaNewsShownFor{3'000};
 
-Instant LeaseInstant(control::Millis time) { return Instant() + Duration::Millis(time.count()); }
+Instant LeaseInstant(process::Millis time) { return Instant() + Duration::Millis(time.count()); }
 
 }  // namespace
 
@@ -37,7 +37,7 @@ HostReplica::HostReplica(CandidateOptions options, endpoint::Forwarder& forwarde
       relay_(options_.state_dir + "/replica.log", log_),
       thread_(std::async(std::launch::async, &HostReplica::Run, this)) {}
 
-void HostReplica::NoteRead(const control::ServerSpec& spec, control::Millis asked_at) {
+void HostReplica::NoteRead(const control::ServerSpec& spec, process::Millis asked_at) {
   max_lag_ms_ = spec.endpoint.max_lag_ms;
   const absl::MutexLock lock(&mutex_);
   lease_.NoteRead(control::ServingGeneration(spec), LeaseInstant(asked_at),
@@ -56,17 +56,17 @@ control::CandidateReplica HostReplica::Report() const {
 }
 
 bool HostReplica::has_stopped() const {
-  return thread_.wait_for(control::Millis(0)) == std::future_status::ready;
+  return thread_.wait_for(process::Millis(0)) == std::future_status::ready;
 }
 
 void HostReplica::Run() {
-  constexpr control::Millis kCertificateCheckInterval{10'000};
+  constexpr process::Millis kCertificateCheckInterval{10'000};
   const std::string certificate = ReadServerCertificate(options_.secrets_dir).value_or("");
   {
     Replica replica(Options());
-    for (control::Millis check_at{}; !is_stopping_;) {
-      const control::Millis pause =
-          replica.Step(target_.generation, control::Millis(max_lag_ms_.load()));
+    for (process::Millis check_at{}; !is_stopping_;) {
+      const process::Millis pause =
+          replica.Step(target_.generation, process::Millis(max_lag_ms_.load()));
       const ReplicaReport report = replica.Report();
       Publish(report, Admit(report));
       relay_.Relay();
@@ -107,7 +107,7 @@ absl::StatusOr<ReplicaPrimary> HostReplica::Primary() const {
                          .port = spec_.server_port(),
                          .password = password,
                          .login_help = "after a change of the password, run " +
-                                       control::Command({"restart", options_.volume}),
+                                       process::Command({"restart", options_.volume}),
                          .authority = options_.secrets_dir + "/ca.crt"},
                         spec_.options,
                         CacheOnHost(options_, spec_),
@@ -133,22 +133,22 @@ void HostReplica::Withdraw(bool is_planned) {
     const absl::MutexLock lock(&mutex_);
     if (report_.serves()) report_.status.state = "starting";  // so that the pools drain
   }
-  const control::Millis deadline = MonotonicMillis() + DrainTimeout(spec_.endpoint.pool);
+  const process::Millis deadline = MonotonicMillis() + DrainTimeout(spec_.endpoint.pool);
   while (is_planned && gate_.state().clients > 0 && MonotonicMillis() < deadline)
     std::this_thread::sleep_for(kTransitionTick);
   gate_.Remove(endpoint::kWriterIndex);
 }
 
 void HostReplica::Publish(const ReplicaReport& report, const absl::Status& admitted) {
-  const control::Millis now = MonotonicMillis();
+  const process::Millis now = MonotonicMillis();
   const endpoint::EndpointState gate = gate_.state();
   if (std::exchange(accepted_, gate.accepted) != gate.accepted || gate.clients > 0)
     used_until_ = now + kReplicaNewsShownFor;
   control::ReplicaStatus status = StatusOfReplica({options_.volume, target_.index}, report);
   const std::string logs = control::CandidateLogCommand(options_.advertise, options_.volume);
-  if (status.problem.next.starts_with(control::Command({"logs"}))) status.problem.next = logs;
+  if (status.problem.next.starts_with(process::Command({"logs"}))) status.problem.next = logs;
   bool has_failed = !report.is_routed() && report.failed_at_ms != 0 &&
-                    now - control::Millis(report.failed_at_ms) < kReplicaNewsShownFor;
+                    now - process::Millis(report.failed_at_ms) < kReplicaNewsShownFor;
   if (report.is_routed() && !admitted.ok()) {
     status.state = "down";
     status.problem = {"replica " + status.name + " takes no clients",

@@ -39,7 +39,7 @@ class HostReplica {
 
   const Target& target() const { return target_; }
   // A quorum read that began at `asked_at` or later has returned `spec`.
-  void NoteRead(const control::ServerSpec& spec, control::Millis asked_at);
+  void NoteRead(const control::ServerSpec& spec, process::Millis asked_at);
   control::CandidateReplica Report() const;
   void Stop() { is_stopping_ = true; }
   // After Stop, or to load a renewed certificate.
@@ -70,7 +70,7 @@ class HostReplica {
   endpoint::Endpoint gate_;
   LogRelay relay_;
   uint64_t accepted_ = 0;
-  control::Millis used_until_{};
+  process::Millis used_until_{};
   std::future<void> thread_;  // last, so that it ends first
 };
 

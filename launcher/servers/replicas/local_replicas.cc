@@ -26,9 +26,9 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kReplicaReportInterval{500};
-constexpr control::Millis kReplicaProgressInterval{5'000};
-constexpr control::Millis kReplicaSupervisorTimeout{20'000};
+constexpr process::Millis kReplicaReportInterval{500};
+constexpr process::Millis kReplicaProgressInterval{5'000};
+constexpr process::Millis kReplicaSupervisorTimeout{20'000};
 
 class ReplicaLoop {
  public:
@@ -60,10 +60,10 @@ class ReplicaLoop {
   }
 
  private:
-  control::Millis Step() {
+  process::Millis Step() {
     if (!replica_) replica_.emplace(Options());
-    const control::Millis pause = replica_->Step(server_.spec.run_generation(),
-                                                 control::Millis(server_.spec.endpoint.max_lag_ms));
+    const process::Millis pause = replica_->Step(server_.spec.run_generation(),
+                                                 process::Millis(server_.spec.endpoint.max_lag_ms));
     ReplicaReport report = replica_->Report();
     if (report.is_routed()) {
       link_.Offer({id_.index, report.generation, report.port, {report.process.pid}});
@@ -146,27 +146,27 @@ class ReplicaLoop {
   SavedServer server_;
   endpoint::BackendLink link_;
   ReplicaReport published_;
-  control::Millis quiet_until_{};
+  process::Millis quiet_until_{};
   std::optional<Replica> replica_;
 };
 
 // Returns the names of the replicas that the reader address does not lead to yet.
 absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir, const SavedServer& server,
-                                             control::Millis since) {
+                                             process::Millis since) {
   ProcessNames missing;
   std::optional<endpoint::EndpointReport> endpoint;
   for (int index = 1; index <= server.spec.endpoint.replicas; ++index) {
     const ReplicaId id{server.volume, index};
     const auto report = LoadReplicaReport(dir, id);
     if (!report && MonotonicMillis() - since > kReplicaSupervisorTimeout) {
-      return control::Failed(absl::StatusCode::kUnavailable,
+      return process::Failed(absl::StatusCode::kUnavailable,
                              {absl::StrCat("replica ", id.name(), " has no supervisor"), "",
-                              control::Command({"logs", id.name()})});
+                              process::Command({"logs", id.name()})});
     }
     const bool serves = report && report->is_routed() && report->is_alive() &&
                         report->generation == server.spec.run_generation();
     if (report && !serves && report->failed_at_ms > since.count()) {
-      return control::Failed(absl::StatusCode::kFailedPrecondition, report->problem);
+      return process::Failed(absl::StatusCode::kFailedPrecondition, report->problem);
     }
     if (serves && !endpoint) endpoint = endpoint::QueryEndpoint(dir.folder(), server.volume);
     if (!serves || !endpoint || std::ranges::count(endpoint->replicas, index) == 0) {
@@ -183,19 +183,19 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
   const auto server = LoadServer(dir, replica.volume);
   if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
   if (!server.ok() || (!detached && replica.index > server->spec.endpoint.replicas)) {
-    return control::Failed(
+    return process::Failed(
         absl::StatusCode::kNotFound,
         {"there is no replica " + replica.name(), "",
-         control::Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
+         process::Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
                            "--replicas", absl::StrCat(replica.index)})});
   }
   FileLock lock(ReplicaLockFile(dir, replica));
   // A command may be deleting the files of its predecessor.
-  absl::Status locked = control::WaitUntil({"its lock", control::Millis(3'000), ""},
+  absl::Status locked = process::WaitUntil({"its lock", process::Millis(3'000), ""},
                                            [&] { return lock.TryAcquire(); });
   if (absl::IsDeadlineExceeded(locked)) {
-    return control::Refused({"replica " + replica.name() + " already has a supervisor", "",
-                             control::Command({"status"})});
+    return process::Refused({"replica " + replica.name() + " already has a supervisor", "",
+                             process::Command({"status"})});
   }
   if (!locked.ok()) return locked;
   const auto self = Inspect(getpid());
@@ -211,13 +211,13 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
 }
 
 absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& volume) {
-  const control::Millis began = MonotonicMillis();
-  control::Millis said_at = began;
+  const process::Millis began = MonotonicMillis();
+  process::Millis said_at = began;
   int count = 0;
-  absl::Status waited = control::WaitUntil(
+  absl::Status waited = process::WaitUntil(
       {"the replicas of volume " + volume,
-       std::chrono::duration_cast<control::Millis>(ReplicaCore::kStartTimeout),
-       control::Command({"status"}), local.options().interrupted},
+       std::chrono::duration_cast<process::Millis>(ReplicaCore::kStartTimeout),
+       process::Command({"status"}), local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         const auto server = LoadServer(local.dir(), volume);
         if (!server.ok()) return server.status();
@@ -246,15 +246,15 @@ absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer
 absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number) {
   const auto report = LoadReplicaReport(dir, replica);
   if (!report || !report->is_alive()) {
-    return control::Failed(absl::StatusCode::kNotFound,
+    return process::Failed(absl::StatusCode::kNotFound,
                            {"replica " + replica.name() + " is not running", "",
-                            control::Command({"restart", replica.name()})});
+                            process::Command({"restart", replica.name()})});
   }
   const ProcessIdentity& process = report->process;
   absl::Status done = Signal(process, number);
   if (done.ok() && number == SIGKILL) {
-    done = control::WaitUntil(
-        {replica.name() + " to exit", control::Millis(5'000), control::Command({"doctor"})},
+    done = process::WaitUntil(
+        {replica.name() + " to exit", process::Millis(5'000), process::Command({"doctor"})},
         [&]() -> absl::StatusOr<bool> { return StateOf(process) == ProcessState::kDown; });
   }
   if (!done.ok()) return done;
@@ -269,9 +269,9 @@ absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
     const auto server = LoadServer(local.dir(), replica.volume);
     if (!server.ok()) return server.status();
     if (server->spec.stopped) {
-      return control::Failed(absl::StatusCode::kFailedPrecondition,
+      return process::Failed(absl::StatusCode::kFailedPrecondition,
                              {"the server of volume " + replica.volume + " is not running", "",
-                              control::Command({server->spec.engine, replica.volume})});
+                              process::Command({server->spec.engine, replica.volume})});
     }
     absl::Status done = WakeServer(local, replica.volume, awake);
     if (done.ok()) done = StopReplicas(local, {replica});

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "control/base/explain.h"
-#include "control/base/paste.h"
 #include "launcher/servers/server_process.h"
+#include "process/messages/explain.h"
+#include "process/messages/paste.h"
 #include "process/read_file.h"
 #include "servers/engines/superuser.h"
 
@@ -18,7 +18,7 @@ absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const Sa
                        .login_help =
                            "give Hexad an administrator's login: echo USER:PASSWORD | "
                            "install -Dm 600 /dev/stdin " +
-                           control::Quoted(path)};
+                           process::Quoted(path)};
   if (server.spec.engine == "postgres")
     access.user = ReadSuperuser(ServingOf(dir, *FindEngine("postgres"), server).recipe_dir);
   const auto text = hexad::process::ReadFile(path);
@@ -28,7 +28,7 @@ absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const Sa
   const size_t colon = line.find(':');
   if (colon == std::string::npos || line.size() > 1'024 ||
       line.find_first_of(std::string("\r\n\0", 3)) != std::string::npos) {
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {"its login file is invalid",
                             "it must be one line of at most 1,024 bytes", access.login_help});
   }

@@ -9,9 +9,9 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kLagSampleInterval{500};
-constexpr control::Millis kReplicaStartTick{25};
-constexpr control::Millis kSlotReleaseInterval{5'000};
+constexpr process::Millis kLagSampleInterval{500};
+constexpr process::Millis kReplicaStartTick{25};
+constexpr process::Millis kSlotReleaseInterval{5'000};
 constexpr int kReplicaAttempts = 4;  // before a waiting command gives up
 
 }  // namespace
@@ -20,7 +20,7 @@ Replica::~Replica() {
   if (current_ != nullptr) options_.withdraw(/*is_planned=*/true);
 }
 
-control::Millis Replica::Step(uint64_t generation, control::Millis max_lag) {
+process::Millis Replica::Step(uint64_t generation, process::Millis max_lag) {
   ReplicaObservation seen{.generation = generation, .max_lag = max_lag};
   for (const auto& [run, observation] :
        {std::pair(current_.get(), &seen.current), std::pair(starting_.get(), &seen.starting)}) {
@@ -38,7 +38,7 @@ control::Millis Replica::Step(uint64_t generation, control::Millis max_lag) {
   if (std::exchange(was_routed_, core_.is_routed()) != core_.is_routed() && current_ != nullptr) {
     options_.place.log(core_.is_routed() ? "it serves reads" : "it leaves the reader address");
   }
-  if (action != ReplicaCore::Action::kNone) return control::Millis(0);
+  if (action != ReplicaCore::Action::kNone) return process::Millis(0);
   if (unreleased_ != nullptr && ReplicaClock() >= release_at_) {
     if (unreleased_->Release().ok()) unreleased_.reset();
     release_at_ = ReplicaClock() + kSlotReleaseInterval;
@@ -73,7 +73,7 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   const std::string why = DescribeDefect(core_.last_defect());
   failure_ = {};
   if (core_.last_defect() < RunDefect::kNewGeneration) {
-    failure_ = failure.ok() ? control::Story{why, "", ""} : control::StoryOf(failure);
+    failure_ = failure.ok() ? process::Story{why, "", ""} : process::StoryOf(failure);
     if (absl::IsFailedPrecondition(failure) || core_.failures() >= kReplicaAttempts) {
       gave_up_at_ = ReplicaClock();
     }
@@ -87,8 +87,8 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   run.reset();
 }
 
-control::Story Replica::Problem() const {
-  const std::string logs = control::Command({"logs", name_});
+process::Story Replica::Problem() const {
+  const std::string logs = process::Command({"logs", name_});
   if (starting_ != nullptr && starting_->waits_for_transaction()) {
     return {absl::StrCat("replica ", name_,
                          core_.is_routed() ? " serves with its old settings" : " cannot open yet"),
@@ -100,7 +100,7 @@ control::Story Replica::Problem() const {
     return {absl::StrCat("replica ", name_, " has left the reader address"),
             current_->obstacle().empty() ? "it is further behind than --max-lag, or resynchronizes"
                                          : current_->obstacle(),
-            absl::StrCat(logs, ", or ", control::Command({"restart", name_}))};
+            absl::StrCat(logs, ", or ", process::Command({"restart", name_}))};
   }
   if (!failure_.what.empty()) {
     return {absl::StrCat("replica ", name_, " is down: ", failure_.what), failure_.why,
@@ -125,7 +125,7 @@ ReplicaReport Replica::Report() const {
   const bool is_blocked = starting_ != nullptr && starting_->waits_for_transaction();
   report.failed_at_ms = is_blocked
                             ? report.written_at_ms
-                            : std::chrono::duration_cast<control::Millis>(gave_up_at_).count();
+                            : std::chrono::duration_cast<process::Millis>(gave_up_at_).count();
   return report;
 }
 

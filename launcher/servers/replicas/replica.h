@@ -30,14 +30,14 @@ class Replica {
 
   // Returns when to call it again. It blocks for seconds only if a server hangs.
   // `generation` is the spec's run_generation().
-  control::Millis Step(uint64_t generation, control::Millis max_lag);
+  process::Millis Step(uint64_t generation, process::Millis max_lag);
   // Clients may read from its port if ReplicaReport::is_routed.
   ReplicaReport Report() const;
 
  private:
   void Execute(ReplicaCore::Action action, uint64_t generation);
   void Discard(std::unique_ptr<ReplicaRun>& run);
-  control::Story Problem() const;
+  process::Story Problem() const;
 
   const ReplicaOptions options_;
   const std::string name_ = ReplicaName(options_.place.volume, options_.place.index);
@@ -49,7 +49,7 @@ class Replica {
   ReplicaTime release_at_ = {};
   uint64_t runs_ = 0;
   bool was_routed_ = false;
-  control::Story failure_;       // of the last run, until one is adopted
+  process::Story failure_;       // of the last run, until one is adopted
   ReplicaTime gave_up_at_ = {};  // see ReplicaReport::failed_at_ms
 };
 

@@ -1,7 +1,7 @@
 #include "launcher/servers/replicas/replica_metrics.h"
 
 #include "launcher/replicas/replica_files.h"
-#include "metrics/add_sample.h"
+#include "process/metrics/add_sample.h"
 
 namespace hexad::launcher {
 

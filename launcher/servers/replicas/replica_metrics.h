@@ -3,7 +3,7 @@
 
 #include "control/servers/replica_status.h"
 #include "launcher/cluster_dir.h"
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::launcher {
 

@@ -20,9 +20,9 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr control::Millis kReplicaStopTimeout{3'000};
-constexpr control::Millis kQuickReplicaStart{3'000};  // probed at every step for this long
-constexpr control::Millis kLongestReplicaOpening{5'000};
+constexpr process::Millis kReplicaStopTimeout{3'000};
+constexpr process::Millis kQuickReplicaStart{3'000};  // probed at every step for this long
+constexpr process::Millis kLongestReplicaOpening{5'000};
 
 // If another process takes the port before the server does, the next run gets another one.
 absl::StatusOr<int> UnusedLoopbackPort() {
@@ -106,11 +106,11 @@ void ReplicaRun::StopServer() {
   for (const int number : {base_ == nullptr ? SIGKILL : SIGTERM, SIGKILL}) {
     Signal(*process_, number).IgnoreError();  // the wait shows whether it has exited
     Signal(*process_, SIGCONT).IgnoreError();
-    const absl::Status exited = control::WaitUntil(
+    const absl::Status exited = process::WaitUntil(
         {"its server to exit", has_opened_ ? kReplicaStopTimeout : kReplicaStopTimeout / 3, ""},
         [this]() -> absl::StatusOr<bool> { return StateOf(*process_) == ProcessState::kDown; });
     if (exited.ok()) return;
-    place_.log(control::StoryOf(exited).what);
+    place_.log(process::StoryOf(exited).what);
   }
 }
 
@@ -199,7 +199,7 @@ void ReplicaRun::Step(ReplicaTime sample_interval) {
   }
   if (StateOf(*process_) == ProcessState::kDown) {
     const absl::Status refusal = RecipeRefusal(*primary_.engine, serving_);
-    Fail(refusal.ok() ? control::Failed(
+    Fail(refusal.ok() ? process::Failed(
                             absl::StatusCode::kAborted,
                             {"its server exited", "its log says: " + place_.last_log_lines(), ""})
                       : refusal);
@@ -237,13 +237,13 @@ void ReplicaRun::Sample() {
 
 // A short wait for the newest sample measures a small lag better than the interval can.
 void ReplicaRun::SampleStandby() {
-  for (control::Millis pause(1);; pause *= 2) {
+  for (process::Millis pause(1);; pause *= 2) {
     const auto standby = replication_->AskStandby();
     if (!standby.ok()) {
       obstacle_ = absl::StrCat("it cannot be asked: ", standby.status().message());
       if (!absl::IsUnauthenticated(standby.status())) return;
       return Fail(
-          control::Failed(absl::StatusCode::kFailedPrecondition,
+          process::Failed(absl::StatusCode::kFailedPrecondition,
                           {"it rejects its supervisor's login",
                            std::string(standby.status().message()), primary_.access.login_help}));
     }
@@ -252,7 +252,7 @@ void ReplicaRun::SampleStandby() {
     if (!standby->is_ready) return;
     has_opened_ = true;
     meter_.NoteReplayed(standby->position);
-    if (meter_.is_caught_up() || pause > control::Millis(8)) return;
+    if (meter_.is_caught_up() || pause > process::Millis(8)) return;
     std::this_thread::sleep_for(pause);
   }
 }
@@ -283,7 +283,7 @@ void ReplicaRun::Describe(ReplicaReport& report) const {
   if (lag_) report.lag_us = lag_->count();
   if (base_ == nullptr || !base_->status()) return;
   report.base_taken_at_ms =
-      std::chrono::duration_cast<control::Millis>(base_->base_taken_at()).count();
+      std::chrono::duration_cast<process::Millis>(base_->base_taken_at()).count();
   report.local_bytes = base_->status()->local_bytes;
   report.base_moves = base_->status()->moves;
 }

@@ -16,7 +16,7 @@ namespace hexad::launcher {
 absl::Status PeerAddresses::Step(const control::ShardSpec& shard, uint32_t epoch,
                                  const Serving& serving,
                                  const std::vector<proto::Caller>& callers) {
-  constexpr control::Millis kRepeatAfter{20'000};
+  constexpr process::Millis kRepeatAfter{20'000};
   absl::Status all;
   for (int index = 1; index <= shard.count; ++index) {
     const std::vector<control::Candidate> hosts =

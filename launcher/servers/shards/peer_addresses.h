@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "control/base/wait.h"
 #include "control/servers/candidates.h"
+#include "process/wait.h"
 #include "servers/engines/serve_script.h"
 
 namespace hexad::launcher {
@@ -24,7 +24,7 @@ class PeerAddresses {
  private:
   struct Introduction {
     std::pair<uint32_t, uint32_t> epochs;  // ours and the peer's
-    control::Millis repeat_at{};           // the handshake may have been lost
+    process::Millis repeat_at{};           // the handshake may have been lost
   };
 
   absl::Status Introduce(const Serving& serving, const std::string& volume,

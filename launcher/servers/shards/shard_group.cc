@@ -50,7 +50,7 @@ absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard,
   if (!absl::IsNotFound(known.status())) {
     ASSIGN_OR_RETURN(server.spec, known);
     if (server.spec.engine != "redis")
-      return control::Refused({"volume " + server.volume + " holds data of " + server.spec.engine,
+      return process::Refused({"volume " + server.volume + " holds data of " + server.spec.engine,
                                "", "omit --shards"});
   }
   server.spec.engine = "redis";
@@ -64,7 +64,7 @@ absl::Status CheckFreeForGroup(const Launcher& launcher, const std::string& volu
   const absl::Status found = control::FindVolume(launcher.cluster(), volume).status();
   if (absl::IsNotFound(found)) return CheckIsNoGroup(launcher, volume);
   RETURN_IF_ERROR(found);
-  return control::Refused({"volume " + volume + " exists",
+  return process::Refused({"volume " + volume + " exists",
                            "a new group needs its own name, and those of its shards",
                            "choose another name, or drop that volume"});
 }
@@ -107,7 +107,7 @@ absl::Status CheckIsNoShard(const Launcher& launcher, const std::string& name) {
   ASSIGN_OR_RETURN(const auto group, FindGroup(launcher, name.substr(0, dash)));
   for (int index = 1; group && index <= group->count; ++index) {
     if (group->VolumeOf(index) != name || HasOtherVolume(launcher, *group, index)) continue;
-    return control::Refused({absl::StrCat("volume ", name, " is one shard of ", group->group),
+    return process::Refused({absl::StrCat("volume ", name, " is one shard of ", group->group),
                              "alone, it would disagree with the others about keys and slots",
                              "give the command the name " + group->group});
   }
@@ -120,21 +120,21 @@ absl::StatusOr<std::optional<ShardSpec>> FindWholeGroup(const Launcher& launcher
   ASSIGN_OR_RETURN(auto group, FindGroup(launcher, name));
   for (int index = 2; group && index <= group->count; ++index) {
     if (!HasOtherVolume(launcher, *group, index)) continue;
-    return control::Refused({"the group " + name + " is partly dropped",
+    return process::Refused({"the group " + name + " is partly dropped",
                              group->VolumeOf(index) + " is another volume now",
-                             control::Command({"volume", "drop", name})});
+                             process::Command({"volume", "drop", name})});
   }
   return group;
 }
 
 absl::Status CheckGroupComplete(const ShardSpec& group) {
   if (!group.clone_at.empty())
-    return control::Refused(
+    return process::Refused(
         {"the clone " + group.group + " is unfinished", "", "repeat the command that began it"});
   if (group.backtrack_to.empty()) return absl::OkStatus();
-  return control::Refused({"a backtrack of " + group.group + " is unfinished",
+  return process::Refused({"a backtrack of " + group.group + " is unfinished",
                            "only some shards may have gone back",
-                           control::Command({"backtrack", group.group, "--to",
+                           process::Command({"backtrack", group.group, "--to",
                                              absl::StrJoin(group.backtrack_to, "/")})});
 }
 
@@ -142,15 +142,15 @@ absl::StatusOr<ShardSpec> PlanGroup(const Launcher& launcher, const std::string&
   ShardSpec group{.group = name, .group_id = RandomId(), .index = 1, .count = count};
   RETURN_IF_ERROR(CheckVolumeName(group.VolumeOf(count)));
   if (std::ranges::count(AllProcesses(launcher.record()), name) > 0)
-    return control::Refused(
+    return process::Refused(
         {"a process of this cluster is called " + name, "", "choose another name"});
   RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--shards"));
   const Deployment& hosts = launcher.record().deployment;
   if (launcher.record().on_hosts() &&
       std::ranges::count(hosts.servers, "redis", &HostedServer::engine) == 0) {
-    return control::Refused(
+    return process::Refused(
         {"the hosts' bundles do not permit Redis", "",
-         control::Command({"init", "--serve", "redis"}) + ", and join each host"});
+         process::Command({"init", "--serve", "redis"}) + ", and join each host"});
   }
   RETURN_IF_ERROR(CheckFreeForGroup(launcher, name));
   return group;

@@ -5,10 +5,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/base/explain.h"
 #include "control/servers/candidates.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/servers/server_request.h"
+#include "process/messages/explain.h"
 #include "servers/engines/serve_script.h"
 #include "servers/replicas/replication.h"
 
@@ -17,7 +17,7 @@ namespace hexad::launcher {
 absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard);
 
 // Nothing also if the shard does not say; the callers' other checks report that.
-std::optional<control::Story> FindDemotedShard(const std::string& volume,
+std::optional<process::Story> FindDemotedShard(const std::string& volume,
                                                const absl::StatusOr<PrimaryAccess>& access);
 
 // The same, for the doctor of hosts. It runs on the shard's host.

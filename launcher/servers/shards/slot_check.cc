@@ -56,16 +56,16 @@ absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServe
     ASSIGN_OR_RETURN(const PrimaryAccess access, AccessToShard(launcher.dir(), shard));
     RedisSession session(access);
     absl::StatusOr<SlotView> view;
-    const absl::Status waited = control::WaitUntil(
-        {shard.volume, control::Millis(60'000), "", launcher.options().interrupted},
+    const absl::Status waited = process::WaitUntil(
+        {shard.volume, process::Millis(60'000), "", launcher.options().interrupted},
         [&]() -> absl::StatusOr<bool> {
           view = ReadSlots(session);
           return view.ok() || absl::IsUnauthenticated(view.status());
         });
     if (!waited.ok())
-      return control::Failed(
+      return process::Failed(
           waited.code(), {absl::StrCat("shard ", shard.volume, " runs, but has not joined ", group),
-                          std::string(view.status().message()), control::Command({"doctor"})});
+                          std::string(view.status().message()), process::Command({"doctor"})});
     if (!view.ok()) {
       launcher.options().say(absl::StrCat("warning: the slots of ", shard.volume,
                                           " are not checked: ", view.status().message()));

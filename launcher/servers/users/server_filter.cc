@@ -11,10 +11,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/base/explain.h"
 #include "launcher/machine/process.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/users/accounts.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "process/users/own_filter.h"
 
@@ -33,7 +33,7 @@ absl::Status EnsureServerAccount(const std::string& user) {
   const ProgramResult added = RunProgram(command);
   // It also fails if another server has just added the account.
   if (AccountId(user)) return absl::OkStatus();
-  return control::Failed(
+  return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {"cannot create the user " + user + " for the server",
        std::string(absl::StripAsciiWhitespace(added.text)), absl::StrJoin(command, " ")});
@@ -52,7 +52,7 @@ absl::StatusOr<ServerFilter> ServerFilter::Prepare(const Serving& serving) {
   filter.files_.emplace_back(open(library.c_str(), O_RDONLY | O_CLOEXEC));
   if (!filter.files_.back().is_open()) {
     const std::string why = std::strerror(errno);
-    return control::Failed(absl::StatusCode::kFailedPrecondition,
+    return process::Failed(absl::StatusCode::kFailedPrecondition,
                            {"cannot open " + library + ", which keeps other users out", why,
                             "build Hexad (cluster-scripts/build), or install it again"});
   }

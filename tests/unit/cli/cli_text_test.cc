@@ -12,8 +12,8 @@
 #include "cli/suggest.h"
 #include "cli/syntax/wrap.h"
 #include "cli/table.h"
-#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "process/messages/explain.h"
 #include "process/value_syntax.h"
 
 namespace hexad::cli {
@@ -92,12 +92,12 @@ TEST(Suggest, OffersOnlyWhatMayBeMeant) {
 }
 
 TEST(Explain, TheExitCodeTravelsWithTheError) {
-  using control::ExitCode;
-  EXPECT_EQ(control::ExitCodeOf(absl::OkStatus()), ExitCode::kDone);
-  EXPECT_EQ(control::ExitCodeOf(absl::InternalError("any")), ExitCode::kFailed);
-  EXPECT_EQ(control::ExitCodeOf(control::WrongUsage({"w", "y", "n"})), ExitCode::kUsage);
-  const absl::Status refused = control::Refused({"what", "because", "do this"});
-  EXPECT_EQ(control::ExitCodeOf(refused), ExitCode::kRefused);
+  using process::ExitCode;
+  EXPECT_EQ(process::ExitCodeOf(absl::OkStatus()), ExitCode::kDone);
+  EXPECT_EQ(process::ExitCodeOf(absl::InternalError("any")), ExitCode::kFailed);
+  EXPECT_EQ(process::ExitCodeOf(process::WrongUsage({"w", "y", "n"})), ExitCode::kUsage);
+  const absl::Status refused = process::Refused({"what", "because", "do this"});
+  EXPECT_EQ(process::ExitCodeOf(refused), ExitCode::kRefused);
   EXPECT_EQ(refused.message(), "what\n  why:  because\n  next: do this");
 }
 

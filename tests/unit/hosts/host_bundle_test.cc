@@ -10,11 +10,11 @@
 #include <string>
 
 #include "absl/strings/str_format.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/hosts/join.h"
 #include "launcher/machine/run_program.h"
+#include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
 
@@ -179,11 +179,11 @@ TEST_F(InitAndJoin, RefusesAnotherClustersAnotherHostsAndAnOlderBundle) {
                                           {"prod/h2.tar", "another host"},
                                           {"old.tar", "older"}}) {
     const absl::Status status = Join(bundle).status();
-    EXPECT_EQ(control::ExitCodeOf(status), control::ExitCode::kRefused) << bundle;
+    EXPECT_EQ(process::ExitCodeOf(status), process::ExitCode::kRefused) << bundle;
     EXPECT_THAT(std::string(status.message()), HasSubstr(why));
   }
   for (const char* bundle : {"missing.tar", "prod", "prod/ca.crt"}) {
-    EXPECT_EQ(control::ExitCodeOf(Join(bundle).status()), control::ExitCode::kUsage) << bundle;
+    EXPECT_EQ(process::ExitCodeOf(Join(bundle).status()), process::ExitCode::kUsage) << bundle;
   }
   EXPECT_THAT(std::string(Join("other/h2.tar", /*force=*/true).status().message()),
               HasSubstr("has other nodes"));
@@ -221,7 +221,7 @@ TEST_F(InitAndJoin, ARestoredDirectoryNeverCatchesUpButAHostMaySkipBundles) {
   ASSERT_TRUE(Join("prod/h1.tar").ok());
   for (int renewal = 0; renewal < 3; ++renewal) {
     Init({}, "restored");
-    EXPECT_EQ(control::StoryOf(Join("restored/h1.tar").status()).why,
+    EXPECT_EQ(process::StoryOf(Join("restored/h1.tar").status()).why,
               "it would stop hexad-server@cart");
     Init({});
   }
@@ -242,8 +242,8 @@ TEST_F(InitAndJoin, AllHostsAreRenamedAtOnceAndKeepTheirNodes) {
   ASSERT_TRUE(Join("prod/h2.tar").ok());
   for (const char* wrong :
        {"h1", "h9=x", "h1=h2", "h1=x,h2=x", "h1=x,H1=y", "h1=a/b", "h1=127.0.0.1"}) {
-    EXPECT_EQ(control::ExitCodeOf(InitDirectory(Path("prod"), {.rename = wrong}, false).status()),
-              control::ExitCode::kUsage)
+    EXPECT_EQ(process::ExitCodeOf(InitDirectory(Path("prod"), {.rename = wrong}, false).status()),
+              process::ExitCode::kUsage)
         << wrong;
   }
   Init({.rename = "h1=10.0.0.1,h2=10.0.0.2,fd00::3=10.0.0.3"});

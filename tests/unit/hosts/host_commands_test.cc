@@ -17,8 +17,8 @@
 #include "cli/past.h"
 #include "cli/run.h"
 #include "cli/session.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
+#include "process/messages/explain.h"
 #include "proto/node.grpc.pb.h"
 
 namespace hexad::cli {
@@ -66,8 +66,8 @@ class AdminDirectory : public testing::Test {
   }
   std::string Instead(const std::string& line) const {
     const absl::Status status = Check(line);
-    EXPECT_EQ(control::ExitCodeOf(status), control::ExitCode::kRefused) << line;
-    return control::StoryOf(status).next;
+    EXPECT_EQ(process::ExitCodeOf(status), process::ExitCode::kRefused) << line;
+    return process::StoryOf(status).next;
   }
   const std::string& directory() const { return directory_; }
 
@@ -109,7 +109,7 @@ TEST_F(AdminDirectory, OnKubernetesTheCommandsAreThoseOfKubectlAndHelm) {
 
 TEST_F(AdminDirectory, AnUnusableCertificateIsReportedFirstAndInitStillRuns) {
   std::filesystem::resize_file(directory() + "/admin/tls.crt", 0);
-  const control::Story story = control::StoryOf(Check("status"));
+  const process::Story story = process::StoryOf(Check("status"));
   EXPECT_THAT(story.why, HasSubstr("admin/tls.crt"));
   EXPECT_THAT(story.next, HasSubstr("hexad init"));
   EXPECT_TRUE(Check("init").ok());

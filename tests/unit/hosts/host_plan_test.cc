@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "launcher/hosts/form_hosts.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/record_json.h"
+#include "process/messages/explain.h"
 #include "proto/node_codec.h"
 
 namespace hexad::launcher {
@@ -35,8 +35,8 @@ std::vector<std::string> Layout(const ClusterRecord& record) {
   return nodes;
 }
 
-void ExpectError(const absl::Status& status, control::ExitCode code, const std::string& text) {
-  EXPECT_EQ(control::ExitCodeOf(status), code) << status;
+void ExpectError(const absl::Status& status, process::ExitCode code, const std::string& text) {
+  EXPECT_EQ(process::ExitCodeOf(status), code) << status;
   EXPECT_THAT(std::string(status.message()), HasSubstr(text));
 }
 
@@ -77,16 +77,16 @@ TEST(HostList, RejectsWhatAShellOrAUnitFileWouldInterpret) {
                                                           "h\xc3\xa9",
                                                           std::string("::1\0x", 5),
                                                           std::string(64, 'h')}) {
-    ExpectError(ParseHostList("h1,h2," + host).status(), control::ExitCode::kUsage,
+    ExpectError(ParseHostList("h1,h2," + host).status(), process::ExitCode::kUsage,
                 "is not a valid host");
   }
   for (const char* entry : {"=h", "A=h", "a_b=h", "-a=h"}) {
-    ExpectError(ParseHostList(entry).status(), control::ExitCode::kUsage, "is not a valid zone");
+    ExpectError(ParseHostList(entry).status(), process::ExitCode::kUsage, "is not a valid zone");
   }
-  ExpectError(ParseHostList("h1,H1").status(), control::ExitCode::kUsage, "twice");
-  ExpectError(ParseHostList("fd00::1,[fd00:0::1]").status(), control::ExitCode::kUsage, "twice");
-  ExpectError(ParseHostList("h1,localhost").status(), control::ExitCode::kUsage, "loopback");
-  ExpectError(ParseHostList(std::string(kMaxHosts, ',')).status(), control::ExitCode::kUsage,
+  ExpectError(ParseHostList("h1,H1").status(), process::ExitCode::kUsage, "twice");
+  ExpectError(ParseHostList("fd00::1,[fd00:0::1]").status(), process::ExitCode::kUsage, "twice");
+  ExpectError(ParseHostList("h1,localhost").status(), process::ExitCode::kUsage, "loopback");
+  ExpectError(ParseHostList(std::string(kMaxHosts, ',')).status(), process::ExitCode::kUsage,
               "limit is 100");
 }
 
@@ -99,7 +99,7 @@ TEST(HostPlan, EachZoneGetsTwoFounders) {
                           "n5 z h5:7401", "n6 z h6:7401", "n7 x h3:7401"));
   EXPECT_EQ(mixed.Roster().size(), 6U);
   for (const char* hosts : {"h1,h2", "h1,h2,h3,h4", "a=h1,b=h2,h3", "a=h1,b=h2,c=h3,d=h4"}) {
-    ExpectError(PlanHosts({.hosts = hosts}, nullptr).status(), control::ExitCode::kUsage,
+    ExpectError(PlanHosts({.hosts = hosts}, nullptr).status(), process::ExitCode::kUsage,
                 "three zones");
   }
 }
@@ -138,16 +138,16 @@ TEST(HostPlan, RefusesChangesThatWouldLoseCopies) {
   const auto change = [&](const char* hosts) {
     return PlanHosts({.hosts = hosts}, &before).status();
   };
-  ExpectError(change("h1,h2"), control::ExitCode::kRefused, "node drain n5");
-  ExpectError(change("h1,h2,a=h4"), control::ExitCode::kRefused, "no new host of zone c");
-  ExpectError(change("h1,h4,h5"), control::ExitCode::kRefused, "one can be replaced at a time");
-  ExpectError(change("b=h1,h2,h3"), control::ExitCode::kRefused, "cannot move");
-  ExpectError(change("h1,h2,h3,h4"), control::ExitCode::kUsage, "a=h4");
-  ExpectError(change("h1,h2,h3,d=h4"), control::ExitCode::kUsage, "a, b, c");
-  ExpectError(PlanHosts({.insecure = true}, &before).status(), control::ExitCode::kRefused,
+  ExpectError(change("h1,h2"), process::ExitCode::kRefused, "node drain n5");
+  ExpectError(change("h1,h2,a=h4"), process::ExitCode::kRefused, "no new host of zone c");
+  ExpectError(change("h1,h4,h5"), process::ExitCode::kRefused, "one can be replaced at a time");
+  ExpectError(change("b=h1,h2,h3"), process::ExitCode::kRefused, "cannot move");
+  ExpectError(change("h1,h2,h3,h4"), process::ExitCode::kUsage, "a=h4");
+  ExpectError(change("h1,h2,h3,d=h4"), process::ExitCode::kUsage, "a, b, c");
+  ExpectError(PlanHosts({.insecure = true}, &before).status(), process::ExitCode::kRefused,
               "uses TLS");
   const ClusterRecord local;
-  ExpectError(PlanHosts({.hosts = "h1,h2,h3"}, &local).status(), control::ExitCode::kRefused,
+  ExpectError(PlanHosts({.hosts = "h1,h2,h3"}, &local).status(), process::ExitCode::kRefused,
               "local");
 }
 
@@ -165,12 +165,12 @@ TEST(HostPlan, ServersAccumulateAndGetFreePorts) {
   for (const char* server :
        {"oracle", "redis:", "redis:a b", "redis:main", "redis:n1", "redis:r:80", "redis:r:7401",
         "redis:r:9400", "redis:r:7432", "redis:r:7000:1"}) {
-    EXPECT_EQ(control::ExitCodeOf(PlanHosts({.serve = {server}}, &before).status()),
-              control::ExitCode::kUsage)
+    EXPECT_EQ(process::ExitCodeOf(PlanHosts({.serve = {server}}, &before).status()),
+              process::ExitCode::kUsage)
         << server;
   }
   ExpectError(PlanHosts({.serve = {"redis:postgres"}}, &before).status(),
-              control::ExitCode::kRefused, "already");
+              process::ExitCode::kRefused, "already");
 }
 
 TEST(HostPlan, OnlyARecordWithHostsHasTheNewFormat) {
@@ -211,7 +211,7 @@ TEST(HostForming, NeedsAllFoundersButNoSpare) {
   nodes[6] = absl::UnavailableError("");
   EXPECT_THAT(PlanForming(record, nodes, 7).value().join, IsEmpty());
   nodes[2] = absl::UnavailableError("");
-  ExpectError(PlanForming(record, nodes, 7).status(), control::ExitCode::kFailed, "without n3");
+  ExpectError(PlanForming(record, nodes, 7).status(), process::ExitCode::kFailed, "without n3");
 }
 
 TEST(HostForming, AnInterruptedOneKeepsItsIdAndRoster) {
@@ -229,14 +229,14 @@ TEST(HostForming, AnInterruptedOneKeepsItsIdAndRoster) {
     EXPECT_THAT(plan.join, ElementsAre(5));
   }
   nodes[0] = nodes[2] = nodes[3] = absl::UnavailableError("");
-  ExpectError(PlanForming(begun, nodes, 8).status(), control::ExitCode::kFailed, "only 3 nodes");
+  ExpectError(PlanForming(begun, nodes, 8).status(), process::ExitCode::kFailed, "only 3 nodes");
 }
 
 TEST(HostForming, LeavesForeignNodesAlone) {
   Responses nodes = EmptyNodes(ThreeHosts());
   ClusterRecord record = PlanForming(ThreeHosts(), nodes, 7).value().record;
   nodes[0]->set_node("n3");
-  ExpectError(PlanForming(ThreeHosts(), nodes, 7).status(), control::ExitCode::kRefused,
+  ExpectError(PlanForming(ThreeHosts(), nodes, 7).status(), process::ExitCode::kRefused,
               "n1 leads to n3");
   record.forming = Forming::kFormed;
   nodes[1]->set_cluster(9);
@@ -247,7 +247,7 @@ TEST(HostForming, LeavesForeignNodesAlone) {
   const ClusterRecord other_zones = Planned({.hosts = "x=h1,y=h2,z=h3"});
   nodes = EmptyNodes(other_zones);
   Form(record, *nodes[0]);
-  ExpectError(PlanForming(other_zones, nodes, 8).status(), control::ExitCode::kRefused,
+  ExpectError(PlanForming(other_zones, nodes, 8).status(), process::ExitCode::kRefused,
               "other nodes or zones");
 }
 

@@ -63,10 +63,10 @@ TEST(BranchExpiries, WaitForTheWholePeriodAndForClientsAfterAnOutage) {
 
 TEST(PoolCapacity, AsksOnlyWhenThePoolGrowsOrIsRefused) {
   ServerCapacity capacity;
-  control::Millis now{};
+  process::Millis now{};
   int questions = 0;
   const auto step = [&](ServerCapacity::Use use) {
-    return capacity.Step(use, now += control::Millis(1'000), [&]() -> absl::StatusOr<int> {
+    return capacity.Step(use, now += process::Millis(1'000), [&]() -> absl::StatusOr<int> {
       ++questions;
       return 40 - use.connections;
     });

@@ -13,8 +13,8 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
 #include "control/certs/authority.h"
+#include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/knock_times.h"
 #include "servers/engines/secret_store.h"
@@ -68,7 +68,7 @@ class ServeScript : public testing::Test {
   // Runs in the volume's root, and returns stdout.
   std::string Shell(const std::string& line) {
     FILE* run =
-        popen(absl::StrCat("cd ", control::Quoted(root_), "/volume && ", line).c_str(), "r");
+        popen(absl::StrCat("cd ", process::Quoted(root_), "/volume && ", line).c_str(), "r");
     std::array<char, 4096> read{};
     std::string output;
     while (fgets(read.data(), read.size(), run) != nullptr) output += read.data();
@@ -79,17 +79,17 @@ class ServeScript : public testing::Test {
     const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
     std::ofstream(LineageFile(serving_.recipe_dir)) << lineage << "\n";
     std::string line = prefix_ + "env LEAKED=yes";
-    for (const std::string& word : command) absl::StrAppend(&line, " ", control::Quoted(word));
+    for (const std::string& word : command) absl::StrAppend(&line, " ", process::Quoted(word));
     return Shell(line);
   }
   void DropRoot() {
     if (geteuid() != 0) return;
     prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
   }
-  control::Story ExpectRefusal() {
+  process::Story ExpectRefusal() {
     EXPECT_EQ(Serve(), "");
     EXPECT_EQ(exit_code_, kRefusesData);
-    return control::StoryOf(RecipeRefusal(engine_, serving_));
+    return process::StoryOf(RecipeRefusal(engine_, serving_));
   }
 
   std::string root_;
@@ -237,7 +237,7 @@ TEST_F(ServeScript, KeepsOptionsOutOfItsArguments) {
 TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
   Serve();
   Shell("mkdir ../out && echo row >../out/t && ln -s ../../../out \"fake/data/it's here\"");
-  const control::Story refusal = ExpectRefusal();
+  const process::Story refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("../../../out, which is outside volume shop"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -248,7 +248,7 @@ TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
 TEST_F(ServeScript, RefusesALinkInPlaceOfItsOwnFiles) {
   Serve();
   Shell("echo private >../outside && ln -sf ../../outside fake/options");
-  const control::Story refusal = ExpectRefusal();
+  const process::Story refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("fake/options links to ../../outside"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -292,7 +292,7 @@ TEST_F(ServeScript, EachAssembledScriptPassesShellcheck) {
   const auto shellcheck = [this](const Engine& engine) {
     const std::string script = CommandToServe(engine, serving_).value().back();
     EXPECT_EQ(
-        Shell("shellcheck --norc --shell=sh --exclude=SC2034,SC2016 " + control::Quoted(script)),
+        Shell("shellcheck --norc --shell=sh --exclude=SC2034,SC2016 " + process::Quoted(script)),
         "");
     EXPECT_EQ(exit_code_, 0) << engine.name;
   };
@@ -338,7 +338,7 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
   })sh";
   Serve();
   engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
-  const control::Story refusal = ExpectRefusal();
+  const process::Story refusal = ExpectRefusal();
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4) + " && rm -r ../kept");
   Shell(ExpectRefusal().next);
   EXPECT_THAT(Serve(), HasSubstr("a = \"42\""));
@@ -413,15 +413,15 @@ TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {
   EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"max-connections"}}).value(),
               ElementsAre("-c", "work_mem=1MB"));
   EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"all"}}).value(), IsEmpty());
-  EXPECT_EQ(control::ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
-            control::ExitCode::kUsage);
+  EXPECT_EQ(process::ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
+            process::ExitCode::kUsage);
 }
 
 TEST(MergedOptions, RejectUnusableOnes) {
   for (const char* word :
        {"-D/srv", "--data-directory=/srv", "-p1", "-c", "--jit", "--=1", "--a b=1", "x", ""}) {
-    EXPECT_EQ(control::ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()),
-              control::ExitCode::kUsage)
+    EXPECT_EQ(process::ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()),
+              process::ExitCode::kUsage)
         << word;
   }
 }

@@ -43,7 +43,7 @@ class HostServers : public testing::Test {
   }
   // "wait", "done" or the error's code.
   std::string Verdict(const std::vector<Candidate>& hosts, int64_t waited_ms) {
-    const auto verdict = judge_.Judge(hosts, Millis(waited_ms));
+    const auto verdict = judge_.Judge(hosts, process::Millis(waited_ms));
     if (!verdict.ok()) return absl::StatusCodeToString(verdict.status().code());
     return *verdict ? "done" : "wait";
   }
@@ -73,7 +73,7 @@ TEST_F(HostServers, TheDefaultRangeHoldsTheMostClones) {
   request.volume = "more";
   EXPECT_TRUE(launcher::SharesPort("more", all["7"], all));
   const auto refusal = [&] {
-    return StoryOf(launcher::PlanServerOnHosts(clone, request, all).status());
+    return process::StoryOf(launcher::PlanServerOnHosts(clone, request, all).status());
   };
   EXPECT_THAT(refusal().why, testing::HasSubstr("100 clones"));
   all["7"].stopped = true;
@@ -111,13 +111,13 @@ TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
 TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   std::vector hosts = {Host("h1", Phase::kServing, 5), Host("h2", Phase::kStandby)};
   const auto refusal = [&](const std::string& host) {
-    return StoryOf(CheckSwitchover(spec_, hosts, host)).why;
+    return process::StoryOf(CheckSwitchover(spec_, hosts, host)).why;
   };
   EXPECT_EQ(refusal("h2"), "h1 runs an older release");
   hosts[0].fitness = hosts[1].fitness = HostFitness();
   EXPECT_TRUE(CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
-  hosts[1].fitness = {.obstacle = Story{"", "it lacks x", ""}};
+  hosts[1].fitness = {.obstacle = process::Story{"", "it lacks x", ""}};
   EXPECT_EQ(refusal("h2"), "it lacks x");
   const ServerStatus status = StatusOf(hosts).server_status;
   EXPECT_EQ(status.supervisors.at(1).phase, "unfit");
@@ -126,7 +126,7 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
 
 TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {
   Candidate unfit = Host("h2", Phase::kStandby);
-  unfit.fitness = {.obstacle = Story{"", "its disk hangs too", ""}};
+  unfit.fitness = {.obstacle = process::Story{"", "its disk hangs too", ""}};
   std::vector peers = {unfit, FailedHost("h3", Phase::kStandby), Host("h4", Phase::kIdle)};
   EXPECT_FALSE(HasSuccessor(peers, spec_));
   peers.push_back(Host("h5", Phase::kStandby));
@@ -271,7 +271,7 @@ TEST_F(HostServers, AnOptionWithAPasswordIsRefusedAndNotShown) {
   EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().options, request.options.set);
   request.options.set = {"--masterauth", "hunter2"};
   const absl::Status refused = launcher::PlanServerOnHosts({}, request, {}).status();
-  EXPECT_EQ(ExitCodeOf(refused), ExitCode::kUsage);
+  EXPECT_EQ(process::ExitCodeOf(refused), process::ExitCode::kUsage);
   EXPECT_THAT(std::string(refused.message()),
               testing::AllOf(testing::HasSubstr("masterauth"),
                              testing::Not(testing::HasSubstr("hunter2"))));
@@ -334,7 +334,7 @@ class HostEndpoints : public HostServers {
   const std::vector<Candidate> paused_ = {Peer(Phase::kIdle, 0, {.has_served = true})};
   launcher::HostRouter router_;
   std::optional<launcher::Upstream> own_;
-  Millis now_{1};
+  process::Millis now_{1};
 };
 
 TEST_F(HostEndpoints, ClientsGoToTheNewestServerOnceItIsReady) {
@@ -396,7 +396,8 @@ TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
 TEST_F(HostEndpoints, AnOlderReleaseIsRefusedAndNamed) {
   const Candidate old = Host("old", Phase::kServing, 5);
   EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, paused_).ok());
-  EXPECT_EQ(ExitCodeOf(launcher::CheckHostsKnowSettings(spec_, {old})), ExitCode::kRefused);
+  EXPECT_EQ(process::ExitCodeOf(launcher::CheckHostsKnowSettings(spec_, {old})),
+            process::ExitCode::kRefused);
   EXPECT_THAT(StatusOf({old}).server_status.notes.at(0).what, testing::StartsWith("old has no"));
   spec_.endpoint = {};
   EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, {old}).ok());

@@ -7,14 +7,14 @@
 #include <filesystem>
 #include <fstream>
 
-#include "control/base/explain.h"
-#include "control/base/wait.h"
 #include "control/status/slack.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/plan.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
+#include "process/messages/explain.h"
+#include "process/wait.h"
 #include "tests/unit/launcher/picture_health.h"
 
 namespace hexad::launcher {
@@ -61,7 +61,7 @@ TEST(PlanClusterTest, AnUpThatAsksForAnotherClusterIsWrongUsage) {
         ClusterRequest{.nodes = {}, .azs = 2, .topology_file = {}, .volume = {}, .direct_log = {}},
         ClusterRequest{
             .nodes = {}, .azs = {}, .topology_file = {}, .volume = "other", .direct_log = {}}}) {
-    EXPECT_EQ(control::ExitCodeOf(CheckSameCluster(other, record)), control::ExitCode::kUsage);
+    EXPECT_EQ(process::ExitCodeOf(CheckSameCluster(other, record)), process::ExitCode::kUsage);
   }
 }
 
@@ -71,7 +71,7 @@ TEST(Targets, NamesNodesZonesAndProcesses) {
   EXPECT_THAT(*ResolveTarget(record, "az:b"), ElementsAre("n3", "n4"));
   EXPECT_THAT(*ResolveTarget(record, "compute"), ElementsAre("compute"));
   const auto unknown = ResolveTarget(record, "az:z");
-  EXPECT_EQ(control::ExitCodeOf(unknown.status()), control::ExitCode::kUsage);
+  EXPECT_EQ(process::ExitCodeOf(unknown.status()), process::ExitCode::kUsage);
   EXPECT_THAT(std::string(unknown.status().message()), HasSubstr("az:c"));
 }
 
@@ -178,7 +178,7 @@ TEST(ProcessTest, IsKnownByMoreThanItsPid) {
 
   ASSERT_TRUE(Signal(*sleeper, SIGSTOP).ok());
   const auto becomes = [&](ProcessState state) {
-    return control::WaitUntil({"a change of state", control::Millis(30'000), ""},
+    return process::WaitUntil({"a change of state", process::Millis(30'000), ""},
                               [&]() -> absl::StatusOr<bool> { return StateOf(*sleeper) == state; });
   };
   EXPECT_TRUE(becomes(ProcessState::kPaused).ok());
@@ -217,7 +217,7 @@ TEST(ProcessTest, ThoseStartedTogetherShareANewSessionWhateverBecomesOfOne) {
     return ArgumentsOf(all[2]->pid).size() > 1;
   };
   EXPECT_TRUE(
-      control::WaitUntil({"its arguments", control::Millis(30'000), ""}, has_arguments).ok());
+      process::WaitUntil({"its arguments", process::Millis(30'000), ""}, has_arguments).ok());
   EXPECT_THAT(ArgumentsOf(all[2]->pid), ElementsAre("/bin/sleep", "101"));
   EXPECT_EQ(getsid(all[0]->pid), getsid(all[2]->pid));
   EXPECT_NE(getsid(all[0]->pid), getsid(0));
@@ -228,12 +228,12 @@ TEST(ProcessTest, ThoseStartedTogetherShareANewSessionWhateverBecomesOfOne) {
 
 TEST(WaitTest, SaysWhatItWaitedFor) {
   const absl::Status in_vain =
-      control::WaitUntil({"n3 to answer", control::Millis(30), "hexad logs n3"},
+      process::WaitUntil({"n3 to answer", process::Millis(30), "hexad logs n3"},
                          []() -> absl::StatusOr<bool> { return false; });
   EXPECT_TRUE(absl::IsDeadlineExceeded(in_vain));
   EXPECT_THAT(std::string(in_vain.message()), HasSubstr("for n3 to answer"));
   EXPECT_TRUE(absl::IsCancelled(
-      control::WaitUntil({.what_for = "x", .next = "", .interrupted = [] { return true; }},
+      process::WaitUntil({.what_for = "x", .next = "", .interrupted = [] { return true; }},
                          []() -> absl::StatusOr<bool> { return false; })));
 }
 
@@ -316,7 +316,7 @@ TEST(PlanTest, LosingAnAzIsAllowedAndTheNextNodeIsRefused) {
   EXPECT_TRUE(plan.costs.volumes[0].BreaksWrite());
   EXPECT_FALSE(plan.costs.volumes[0].BreaksRead());
   const absl::Status refused = CheckAllowed(plan, false);
-  EXPECT_EQ(control::ExitCodeOf(refused), control::ExitCode::kRefused);
+  EXPECT_EQ(process::ExitCodeOf(refused), process::ExitCode::kRefused);
   EXPECT_THAT(std::string(refused.message()), HasSubstr("--force"));
   EXPECT_TRUE(CheckAllowed(plan, true).ok());
 }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -37,32 +37,32 @@ std::vector<std::string> WordsOf(const std::string& command) {
 
 class Paste : public testing::Test {
  protected:
-  ~Paste() override { control::SuggestCommandsFor(control::kDefaultFolder); }
+  ~Paste() override { process::SuggestCommandsFor(process::kDefaultFolder); }
 };
 
 TEST_F(Paste, TheDefaultFolderIsNotNamed) {
-  EXPECT_EQ(control::Command({"restart", "n3"}), "hexad restart n3");
-  EXPECT_EQ(control::Command({"sql", "-c", "select 1"}), "hexad sql -c 'select 1'");
+  EXPECT_EQ(process::Command({"restart", "n3"}), "hexad restart n3");
+  EXPECT_EQ(process::Command({"sql", "-c", "select 1"}), "hexad sql -c 'select 1'");
 }
 
 TEST_F(Paste, AShellTakesItApartAsItWasMeant) {
   for (const std::string folder :
        {"my project/.hexad", "it's", "a\"b", "$HOME", "`id`", "a;b&c", "~", "*", "a\\b",
         "tab\there", "two\nlines", "", "/plain/.hexad", "\xc3\xa4"}) {
-    control::SuggestCommandsFor(folder);
-    EXPECT_THAT(WordsOf(control::Command({"kill", "az:c"})),
+    process::SuggestCommandsFor(folder);
+    EXPECT_THAT(WordsOf(process::Command({"kill", "az:c"})),
                 ElementsAre("hexad", "kill", "az:c", "--dir", folder));
   }
 }
 
 TEST_F(Paste, AFolderIsNeverTakenForAnOption) {
-  control::SuggestCommandsFor("-x");
-  EXPECT_EQ(control::Command({"up"}), "hexad up --dir ./-x");
+  process::SuggestCommandsFor("-x");
+  EXPECT_EQ(process::Command({"up"}), "hexad up --dir ./-x");
 }
 
 TEST_F(Paste, ACommandForAnotherClusterKeepsItsOwnFolder) {
-  control::SuggestCommandsFor("here");
-  EXPECT_EQ(control::Command({"up", "--faults", "--dir", "FOLDER"}),
+  process::SuggestCommandsFor("here");
+  EXPECT_EQ(process::Command({"up", "--faults", "--dir", "FOLDER"}),
             "hexad up --faults --dir FOLDER");
 }
 
@@ -95,7 +95,7 @@ TEST_F(Paste, OneFunctionWritesEveryCommand) {
     }
   }
   EXPECT_GT(files, 100u);
-  EXPECT_THAT(spelt_out, IsEmpty()) << "control::Command({...}) quotes, and names the folder";
+  EXPECT_THAT(spelt_out, IsEmpty()) << "process::Command({...}) quotes, and names the folder";
 }
 
 }  // namespace

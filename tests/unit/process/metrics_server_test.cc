@@ -1,5 +1,5 @@
 // /metrics while another client keeps its connection and says nothing.
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/console/command_runner.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -81,7 +81,7 @@ TEST(AllowedCommandTest, TooManyOrTooFewNamesAreWrongUsage) {
                                                {"postgres", "--stop", "dev"},
                                                {"postgres", "dev", "fsync=off"},
                                                {"workload", "start"}}) {
-    EXPECT_EQ(control::ExitCodeOf(Allow(words, kGround).status()), control::ExitCode::kUsage)
+    EXPECT_EQ(process::ExitCodeOf(Allow(words, kGround).status()), process::ExitCode::kUsage)
         << testing::PrintToString(words);
   }
 }
@@ -151,7 +151,7 @@ TEST_F(CommandRunnerTest, AMenusPreviewIsNoConsent) {
 }
 
 TEST_F(CommandRunnerTest, ADryRunThatFailedIsNoConsent) {
-  end_.status = control::WrongUsage({"there is no target 'n9' here", "", ""});
+  end_.status = process::WrongUsage({"there is no target 'n9' here", "", ""});
   EXPECT_EQ(Run({"kill", "n9", "--dry-run"})["rc"], 2);
   EXPECT_THAT(Run({"kill", "n9", "--force"}).dump(), HasSubstr("was not asked"));
 }
@@ -204,7 +204,7 @@ TEST_F(CommandRunnerTest, TheAdviceToAskFirstCanBeTyped) {
 }
 
 TEST_F(CommandRunnerTest, AFailureIsToldInTheVerbsWords) {
-  end_ = {.status = control::Refused({"kill az:b was refused", "writes would stop", "--force"})};
+  end_ = {.status = process::Refused({"kill az:b was refused", "writes would stop", "--force"})};
   const auto ran = Run({"kill", "az:b"});
   EXPECT_EQ(ran["rc"], 3);
   EXPECT_EQ(ran["says"], "kill az:b was refused: writes would stop");

@@ -1,4 +1,4 @@
-#include "metrics/knock.h"
+#include "process/metrics/knock.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

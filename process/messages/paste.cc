@@ -1,4 +1,4 @@
-#include "control/base/paste.h"
+#include "process/messages/paste.h"
 
 #include <algorithm>
 #include <string_view>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-namespace hexad::control {
+namespace hexad::process {
 namespace {
 
 // Set once, while the command line is read.
@@ -50,4 +50,4 @@ std::string Command(const std::vector<std::string>& words) {
   return absl::StrCat(command, " --dir ", Quoted(Folder()));
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

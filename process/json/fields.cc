@@ -1,9 +1,9 @@
-#include "control/json/fields.h"
+#include "process/json/fields.h"
 
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-namespace hexad::control {
+namespace hexad::process {
 
 template <class T>
 void JsonValue::Transfer(T& value) const {
@@ -89,4 +89,4 @@ absl::Status ReadJsonText(std::string_view text, const std::function<void(JsonVa
   }
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "control/base/paste.h"  // for what to do next
+#include "process/messages/paste.h"  // for what to do next
 
-namespace hexad::control {
+namespace hexad::process {
 
 enum class ExitCode : int {
   kDone = 0,
@@ -39,4 +39,4 @@ Story StoryOf(const absl::Status& status);
 // kDone for OK; kFailed for every status that was not made here.
 ExitCode ExitCodeOf(const absl::Status& status);
 
-}  // namespace hexad::control
+}  // namespace hexad::process

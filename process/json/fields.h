@@ -30,7 +30,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace hexad::control {
+namespace hexad::process {
 
 // A position in a document that is being read or written. Once a later field has been written,
 // the position of an earlier one is good only for limits.
@@ -193,4 +193,4 @@ absl::StatusOr<T> ReadJson(std::string_view text, T defaults, Codec codec) {
   return defaults;
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

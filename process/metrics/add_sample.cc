@@ -1,4 +1,4 @@
-#include "metrics/add_sample.h"
+#include "process/metrics/add_sample.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-namespace hexad::control {
+namespace hexad::process {
 
 struct Pod {
   std::string name;
@@ -22,4 +22,4 @@ std::optional<Pod> PodOf(const std::string& host);
 
 std::string LogCommandOn(const std::string& host, const std::string& unit);
 
-}  // namespace hexad::control
+}  // namespace hexad::process

@@ -1,11 +1,11 @@
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
 #include <cstdio>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 
-namespace hexad::control {
+namespace hexad::process {
 namespace {
 
 // The payload's key; its value is the exit code as a digit.
@@ -72,4 +72,4 @@ ExitCode ExitCodeOf(const absl::Status& status) {
   return ExitCode::kFailed;
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

@@ -1,11 +1,11 @@
-#include "control/base/wait.h"
+#include "process/wait.h"
 
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "control/base/explain.h"
+#include "process/messages/explain.h"
 
-namespace hexad::control {
+namespace hexad::process {
 
 absl::Status WaitUntil(const Wait& wait, const std::function<absl::StatusOr<bool>()>& done) {
   constexpr std::chrono::milliseconds kAskEvery{10};
@@ -25,4 +25,4 @@ absl::Status WaitUntil(const Wait& wait, const std::function<absl::StatusOr<bool
   }
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

@@ -1,16 +1,16 @@
-#include "process/tls/program_tls.h"
+#include "proto/tls/program_tls.h"
 
 #include <spdlog/spdlog.h>
 
 #include "topology/address.h"
 
-namespace hexad::process {
+namespace hexad::proto::tls {
 namespace {
 
-void LogCertificateChange(const absl::StatusOr<proto::tls::Identity>& identity) {
+void LogCertificateChange(const absl::StatusOr<Identity>& identity) {
   if (identity.ok()) {
     spdlog::info("loaded a new certificate, valid until {}",
-                 proto::tls::FormatUnixSeconds(identity->expires_s));
+                 FormatUnixSeconds(identity->expires_s));
   } else {
     spdlog::warn("keeping the previous certificate: {}", std::string(identity.status().message()));
   }
@@ -22,10 +22,9 @@ bool IsLoopbackHost(const std::string& host) {
 
 }  // namespace
 
-absl::StatusOr<const proto::tls::Credentials*> StartTls(const std::string& directory,
-                                                        proto::tls::Role needed,
-                                                        const std::string& listen) {
-  auto credentials = proto::tls::Credentials::Open(directory, LogCertificateChange);
+absl::StatusOr<const Credentials*> StartTls(const std::string& directory, Role needed,
+                                            const std::string& listen) {
+  auto credentials = Credentials::Open(directory, LogCertificateChange);
   if (!credentials.ok()) return credentials;
   if (*credentials != nullptr) {
     if (absl::Status may = (*credentials)->Require(needed, "this program"); !may.ok()) return may;
@@ -39,12 +38,11 @@ absl::StatusOr<const proto::tls::Credentials*> StartTls(const std::string& direc
   return credentials;
 }
 
-void ExportCertificateExpiry(const proto::tls::Credentials* credentials,
-                             metrics::MetricsServer& server) {
+void ExportCertificateExpiry(const Credentials* credentials, metrics::MetricsServer& server) {
   if (credentials == nullptr) return;
   server.ComputedGauge(
       "hexad_certificate_expiry_timestamp_seconds", "When the certificate in use expires",
       [credentials] { return static_cast<double>(credentials->identity().expires_s); });
 }
 
-}  // namespace hexad::process
+}  // namespace hexad::proto::tls

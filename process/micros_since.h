@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace hexad::control {
+namespace hexad::process {
 
 inline uint64_t MicrosSince(std::chrono::steady_clock::time_point began) {
   const auto passed = std::chrono::steady_clock::now() - began;
@@ -11,4 +11,4 @@ inline uint64_t MicrosSince(std::chrono::steady_clock::time_point began) {
       std::chrono::duration_cast<std::chrono::microseconds>(passed).count());
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

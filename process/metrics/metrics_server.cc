@@ -1,11 +1,11 @@
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 #include <exception>
 #include <future>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "metrics/knock.h"
+#include "process/metrics/knock.h"
 #include "topology/address.h"
 
 namespace hexad::metrics {

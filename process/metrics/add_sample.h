@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "metrics/metrics_server.h"
+#include "process/metrics/metrics_server.h"
 
 namespace hexad::metrics {
 

@@ -1,12 +1,12 @@
-#include "control/base/host_commands.h"
+#include "process/messages/host_commands.h"
 
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "control/base/paste.h"
+#include "process/messages/paste.h"
 
-namespace hexad::control {
+namespace hexad::process {
 
 std::string Pod::Kubectl(const std::string& arguments) const {
   return absl::StrCat("kubectl -n ", Quoted(name_space), " ", arguments);
@@ -29,4 +29,4 @@ std::string LogCommandOn(const std::string& host, const std::string& unit) {
   return absl::StrCat("on ", host, ": journalctl -u ", Quoted(unit));
 }
 
-}  // namespace hexad::control
+}  // namespace hexad::process

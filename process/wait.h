@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace hexad::control {
+namespace hexad::process {
 
 using Millis = std::chrono::milliseconds;
 
@@ -23,4 +23,4 @@ struct Wait {
 // (DEADLINE_EXCEEDED). CANCELLED when interrupted. `done` may block for a short while itself.
 absl::Status WaitUntil(const Wait& wait, const std::function<absl::StatusOr<bool>()>& done);
 
-}  // namespace hexad::control
+}  // namespace hexad::process

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace hexad::control {
+namespace hexad::process {
 
 inline constexpr char kDefaultFolder[] = ".hexad";
 
@@ -27,4 +27,4 @@ std::string Command(const std::vector<std::string>& words);
 // As one word of a POSIX shell.
 std::string Quoted(const std::string& word);
 
-}  // namespace hexad::control
+}  // namespace hexad::process
