@@ -16,12 +16,12 @@ std::optional<Extent> Extents::Read(const std::optional<Tree::Item>& item) {
   if (!at.has_value()) return std::nullopt;
   ByteReader reader(item->value);
   const Extent extent{*at, reader.Int<uint32_t>(), reader.Int<uint32_t>()};
-  const uint32_t end = tree_.turn().superblock.end;
+  const uint32_t end = tree_.transaction().superblock.end;
   const bool fits = reader.AtEnd() && extent.first > 0 && extent.count > 0 && extent.first < end &&
                     extent.count <= end - extent.first &&
-                    extent.at <= INT64_MAX / tree_.turn().page_size();
+                    extent.at <= INT64_MAX / tree_.transaction().page_size();
   if (fits) return extent;
-  tree_.turn().FailDamaged(PageNo(extent.first), "begins an extent that cannot be");
+  tree_.transaction().FailDamaged(PageNo(extent.first), "begins an extent that cannot be");
   return std::nullopt;
 }
 
@@ -74,7 +74,7 @@ std::optional<Extent> Extents::Cut(uint64_t first, uint64_t end, uint32_t most) 
     Erase(*found);
   }
   if (until < found->end()) Put({until, found->first + before + cut, found->count - before - cut});
-  if (!tree_.turn().ok()) return std::nullopt;
+  if (!tree_.transaction().ok()) return std::nullopt;
   return Extent{from, found->first + before, cut};
 }
 

@@ -35,7 +35,7 @@ bool FreePart(Tree& tree, Extents extents, uint64_t first, uint64_t end, uint64_
   for (int i = 0; i < kMostExtentsFreed && left > 0; ++i) {
     const auto cut = extents.Cut(first, end, left);
     if (!cut.has_value()) return false;
-    Room::GiveBack(tree, {cut->first, cut->first + cut->count});
+    Allocator::GiveBack(tree, {cut->first, cut->first + cut->count});
     pages -= std::min<uint64_t>(pages, cut->count);
     left -= cut->count;
   }
@@ -45,14 +45,14 @@ bool FreePart(Tree& tree, Extents extents, uint64_t first, uint64_t end, uint64_
 
 }  // namespace
 
-FileBytes::FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode)
+FileBytes::FileBytes(Tree& tree, Allocator& allocator, Ino ino, Inode& inode)
     : tree_(tree),
-      turn_(tree.turn()),
-      room_(room),
+      transaction_(tree.transaction()),
+      allocator_(allocator),
       ino_(ino),
       inode_(inode),
       extents_(tree, ino, inode.body),
-      page_size_(tree.turn().page_size()) {}
+      page_size_(tree.transaction().page_size()) {}
 
 uint32_t FileBytes::PageOf(uint64_t page) {
   const auto extent = extents_.FindFrom(page);
@@ -66,7 +66,7 @@ StartedRead FileBytes::Read(uint64_t offset, size_t size) {
   const uint64_t begin = offset;
   StartedRead read{std::make_unique_for_overwrite<char[]>(end - begin), end - begin};
   bool is_all_here = true;
-  while (offset < end && turn_.ok()) {
+  while (offset < end && transaction_.ok()) {
     const uint64_t page = offset / page_size_;
     const auto extent = extents_.FindFrom(page);
     if (!extent.has_value() || extent->at > page) {
@@ -81,17 +81,17 @@ StartedRead FileBytes::Read(uint64_t offset, size_t size) {
       const PageNo at(extent->first + static_cast<uint32_t>(offset / page_size_ - extent->at));
       const uint64_t from = offset % page_size_;
       const uint64_t length = std::min(page_size_ - from, until - offset);
-      if (length == page_size_ && turn_.IsAbsent(at)) {
+      if (length == page_size_ && transaction_.IsAbsent(at)) {
         gaps_.push_back({at, offset - begin});
       } else {
-        is_all_here &= turn_.IsHere(at);
-        if (is_all_here) turn_.Read(at)->copy(&read.buffer[offset - begin], length, from);
+        is_all_here &= transaction_.IsHere(at);
+        if (is_all_here) transaction_.Read(at)->copy(&read.buffer[offset - begin], length, from);
       }
       if (length == page_size_) read_whole_.push_back(at);
       offset += length;
     }
   }
-  if (!is_all_here) turn_.Fail(kWantsPages);
+  if (!is_all_here) transaction_.Fail(kWantsPages);
   return read;
 }
 
@@ -100,7 +100,7 @@ std::vector<PageNo> FileBytes::Locate(uint64_t offset, size_t size) {
   const uint64_t end = (std::min(inode_.size, offset + size) + page_size_ - 1) / page_size_;
   for (uint64_t page = offset / page_size_; page < end;) {
     const auto extent = extents_.FindFrom(page);
-    if (!extent.has_value() || !turn_.ok()) break;
+    if (!extent.has_value() || !transaction_.ok()) break;
     for (page = std::max(page, extent->at); page < std::min(end, extent->end()); ++page) {
       pages.emplace_back(extent->first + static_cast<uint32_t>(page - extent->at));
     }
@@ -109,8 +109,8 @@ std::vector<PageNo> FileBytes::Locate(uint64_t offset, size_t size) {
 }
 
 void FileBytes::WantGaps() {
-  turn_.Fail(kWantsPages);
-  for (const PageTarget& gap : gaps_) turn_.WantSoon(gap.page.value());
+  transaction_.Fail(kWantsPages);
+  for (const PageTarget& gap : gaps_) transaction_.WantSoon(gap.page.value());
 }
 
 bool FileBytes::IsPartly(uint64_t page, uint64_t offset, uint64_t end) const {
@@ -125,20 +125,20 @@ bool FileBytes::HasEdges(uint64_t offset, uint64_t end) {
   for (const uint64_t page : {first, last}) {
     if (!IsPartly(page, offset, end)) continue;
     const uint32_t at = PageOf(page);
-    if (at != 0) is_all_here &= turn_.IsHere(PageNo(at));
+    if (at != 0) is_all_here &= transaction_.IsHere(PageNo(at));
   }
-  if (!is_all_here) turn_.Fail(kWantsPages);
-  return turn_.ok();
+  if (!is_all_here) transaction_.Fail(kWantsPages);
+  return transaction_.ok();
 }
 
 PageRun FileBytes::Allocate(uint64_t page, uint64_t end) {
-  Room::Request request;
+  Allocator::Request request;
   request.file = ino_;
   request.pages = static_cast<uint32_t>(end - page);
   request.behind = extents_.PageBehind(page);
   const bool grows = request.behind != 0 && inode_.pages >= kGrowing;
   if (grows) request.ahead = static_cast<uint32_t>(std::min(inode_.pages, kMostAhead));
-  const PageRun run = room_.Take(tree_, request);
+  const PageRun run = allocator_.Take(tree_, request);
   if (run.count() == 0) return run;
   extents_.Add({page, run.first, run.count()});
   inode_.pages += run.count();
@@ -148,8 +148,8 @@ PageRun FileBytes::Allocate(uint64_t page, uint64_t end) {
 void FileBytes::WritePage(PageNo page, bool is_new, uint32_t from, std::string_view bytes,
                           bool is_whole) {
   // Who writes a whole page need not know what it held.
-  const bool begins_anew = is_new || (is_whole && !turn_.IsKnown(page));
-  std::string* image = begins_anew ? turn_.Renew(page) : turn_.Change(page);
+  const bool begins_anew = is_new || (is_whole && !transaction_.IsKnown(page));
+  std::string* image = begins_anew ? transaction_.Renew(page) : transaction_.Change(page);
   if (image != nullptr) image->replace(from, bytes.size(), bytes);
 }
 
@@ -161,9 +161,10 @@ void FileBytes::WantCached(uint64_t offset, size_t size,
   bool is_all_here = true;
   for (uint64_t page = offset / page_size_; page * page_size_ < end; ++page) {
     const PageNo at(PageOf(page));
-    if (at != PageNo(0) && !turn_.IsKnown(at) && is_cached(at)) is_all_here &= turn_.IsHere(at);
+    if (at != PageNo(0) && !transaction_.IsKnown(at) && is_cached(at))
+      is_all_here &= transaction_.IsHere(at);
   }
-  if (!is_all_here) turn_.Fail(kWantsPages);
+  if (!is_all_here) transaction_.Fail(kWantsPages);
 }
 
 void FileBytes::Write(uint64_t offset, std::string_view bytes,
@@ -171,7 +172,7 @@ void FileBytes::Write(uint64_t offset, std::string_view bytes,
   const uint64_t end = offset + bytes.size();
   if (bytes.empty() || !HasEdges(offset, end)) return;
   const uint64_t end_page = (end - 1) / page_size_ + 1;
-  for (uint64_t page = offset / page_size_; page < end_page && turn_.ok();) {
+  for (uint64_t page = offset / page_size_; page < end_page && transaction_.ok();) {
     const auto extent = extents_.FindFrom(page);
     const bool is_hole = !extent.has_value() || extent->at > page;
     PageRun run;
@@ -187,7 +188,7 @@ void FileBytes::Write(uint64_t offset, std::string_view bytes,
       const uint64_t until = std::min(begin + page_size_, end);
       const std::string_view part = bytes.substr(from - offset, until - from);
       // Freeing a page clears it, so a free page that was once blank is blank now.
-      if (is_hole && turn_.IsZeroPage(part) && was_blank && was_blank(PageNo(run.first))) {
+      if (is_hole && transaction_.IsZeroPage(part) && was_blank && was_blank(PageNo(run.first))) {
         SOMETIMES(zeros_written_to_a_blank_page);
         continue;
       }
@@ -201,13 +202,13 @@ void FileBytes::Write(uint64_t offset, std::string_view bytes,
 void FileBytes::ZeroPart(uint64_t offset, uint64_t end) {
   const PageNo page(PageOf(offset / page_size_));
   if (page == PageNo(0)) return;
-  const std::string* bytes = turn_.Read(page);
+  const std::string* bytes = transaction_.Read(page);
   if (bytes == nullptr) return;
   const uint64_t from = offset % page_size_;
   const uint64_t length = std::min(end - offset, page_size_ - from);
   const size_t first = bytes->find_first_not_of('\0', from);
   if (first >= from + length) return;  // they are zeros already
-  turn_.Change(page)->replace(from, length, length, '\0');
+  transaction_.Change(page)->replace(from, length, length, '\0');
 }
 
 void FileBytes::Zero(uint64_t offset, uint64_t end) {
@@ -285,13 +286,13 @@ uint64_t FileBytes::NextData(uint64_t offset) {
   const uint64_t page = offset / page_size_;
   const auto extent = offset < inode_.size ? extents_.FindFrom(page) : std::nullopt;
   const uint64_t data = extent.has_value() ? std::max(offset, extent->at * page_size_) : kEnd;
-  if (data >= inode_.size) turn_.Fail(ENXIO);
+  if (data >= inode_.size) transaction_.Fail(ENXIO);
   return data;
 }
 
 // Man lseek lets a file system tell of fewer holes than there are.
 uint64_t FileBytes::NextHole(uint64_t offset) {
-  if (offset >= inode_.size) turn_.Fail(ENXIO);
+  if (offset >= inode_.size) transaction_.Fail(ENXIO);
   uint64_t page = offset / page_size_;
   for (int i = 0; i < kMostExtentsPassed; ++i) {
     const auto extent = extents_.FindFrom(page);

@@ -9,16 +9,16 @@
 #include <string_view>
 #include <vector>
 
+#include "files/core/allocator.h"
 #include "files/core/extents.h"
 #include "files/core/inodes.h"
-#include "files/core/room.h"
 
 namespace hexad::compute::files {
 
 // Belongs to one operation. Changes `inode`, which the caller stores.
 class FileBytes {
  public:
-  FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode);
+  FileBytes(Tree& tree, Allocator& allocator, Ino ino, Inode& inode);
 
   // Whole pages that are not here become gaps. The caller fills them, or calls WantGaps.
   StartedRead Read(uint64_t offset, size_t size);
@@ -58,8 +58,8 @@ class FileBytes {
   void Cut(uint64_t first, uint64_t end);        // pages
 
   Tree& tree_;
-  Turn& turn_;
-  Room& room_;
+  Transaction& transaction_;
+  Allocator& allocator_;
   Ino ino_;
   Inode& inode_;
   Extents extents_;

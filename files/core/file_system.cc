@@ -36,17 +36,17 @@ Operation FileSystem::Begin(Purpose purpose) const {
 }
 
 int FileSystem::End(Operation& operation) {
-  Turn& turn = operation.turn;
-  if (turn.error() == kWantsPages) return kWantsPages;
-  if (turn.ok()) {
-    turn.Commit();
-    superblock_ = turn.superblock;
+  Transaction& transaction = operation.transaction;
+  if (transaction.error() == kWantsPages) return kWantsPages;
+  if (transaction.ok()) {
+    transaction.Commit();
+    superblock_ = transaction.superblock;
     for (const Ino ino : operation.inodes.stored()) times_.erase(ino);
     nameless_.insert(operation.nameless.begin(), operation.nameless.end());
-  } else if (!turn.damage().empty()) {
-    problem_ = absl::StrCat("this volume is damaged: ", turn.damage());
+  } else if (!transaction.damage().empty()) {
+    problem_ = absl::StrCat("this volume is damaged: ", transaction.damage());
   }
-  return turn.error();
+  return transaction.error();
 }
 
 Answer<Done> FileSystem::Open(FileTime now) {
@@ -80,7 +80,7 @@ Answer<Done> FileSystem::Open(FileTime now) {
 }
 
 void FileSystem::Format(Operation& operation, FileTime now) {
-  Superblock& superblock = operation.turn.superblock;
+  Superblock& superblock = operation.transaction.superblock;
   superblock = {};
   superblock.end = superblock.used_pages = 1;
   superblock.next_ino = kRoot.value() + 1;
@@ -131,7 +131,8 @@ Space FileSystem::space() const {
 void FileSystem::DropLink(Operation& operation, Ino ino, FileTime now) {
   Inode inode = operation.inodes.Load(ino);
   if (inode.links == 0) {
-    operation.turn.FailDamaged(operation.turn.superblock.root, "leads to a name of a removed file");
+    operation.transaction.FailDamaged(operation.transaction.superblock.root,
+                                      "leads to a name of a removed file");
   }
   inode.links = inode.IsFolder() ? 0 : inode.links - 1;
   inode.changed = now;
@@ -143,8 +144,8 @@ void FileSystem::DropLink(Operation& operation, Ino ino, FileTime now) {
 
 void FileSystem::DropFile(Operation& operation, Ino ino) {
   Inode inode = operation.inodes.Load(ino);
-  Superblock& superblock = operation.turn.superblock;
-  if (inode.IsFile()) FileBytes(operation.tree, room_, ino, inode).GiveUp();
+  Superblock& superblock = operation.transaction.superblock;
+  if (inode.IsFile()) FileBytes(operation.tree, allocator_, ino, inode).GiveUp();
   if (S_ISLNK(inode.mode)) operation.inodes.EraseTarget(ino);
   operation.inodes.Erase(ino);
   operation.tree.Erase(Key(kNobody, KeyKind::kNameless).Add(ino.value()).view());

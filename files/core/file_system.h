@@ -20,11 +20,11 @@
 #include <vector>
 
 #include "compute/core/mtr.h"
+#include "files/core/allocator.h"
 #include "files/core/inodes.h"
 #include "files/core/operation.h"
 #include "files/core/page_store.h"
 #include "files/core/preallocations.h"
-#include "files/core/room.h"
 #include "files/core/superblock.h"
 #include "files/core/types.h"
 #include "quorum/base/disk_space.h"
@@ -128,7 +128,7 @@ class FileSystem {
   bool is_open_ = false;
   quorum::SpaceState disk_state_ = quorum::SpaceState::kOk;
   std::string problem_;
-  Room room_;
+  Allocator allocator_;
   KeptTimes times_;
   Preallocations preallocations_;
   std::unordered_set<Ino> nameless_;  // since Open

@@ -15,8 +15,8 @@ constexpr uint64_t kLargeFileBytes = 1 << 20;
 
 Inode LoadFile(Operation& operation, Ino file) {
   const Inode inode = operation.inodes.Load(file);
-  if (inode.IsFolder()) operation.turn.Fail(EISDIR);
-  if (!inode.IsFile()) operation.turn.Fail(EINVAL);
+  if (inode.IsFolder()) operation.transaction.Fail(EISDIR);
+  if (!inode.IsFile()) operation.transaction.Fail(EINVAL);
   return inode;
 }
 
@@ -39,8 +39,8 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
   const uint64_t old_size = inode.size;
   bool has_more = false;
   if (resizes) {
-    if (IsTooLarge(*alteration.size, 0)) operation.turn.Fail(EFBIG);
-    FileBytes body(operation.tree, room_, file, inode);
+    if (IsTooLarge(*alteration.size, 0)) operation.transaction.Fail(EFBIG);
+    FileBytes body(operation.tree, allocator_, file, inode);
     uint64_t size = *alteration.size;
     // Emptying a file moves no extents.
     if (size > 0) size = body.LastStep(size, inode.size, options_.max_extents_per_step);
@@ -78,20 +78,20 @@ std::vector<PageNo> FileSystem::PagesAhead(const ReadRequest& request) {
   const uint64_t next_chunk = (request.offset + request.size) / chunk_bytes;
   if (next_chunk == request.offset / chunk_bytes) return {};
   Operation lookup = Begin(Purpose::kRead);  // its own, so that its failure does not fail the read
-  lookup.turn.FetchNothing();
+  lookup.transaction.FetchNothing();
   Inode inode = LoadFile(lookup, request.file);
-  return FileBytes(lookup.tree, room_, request.file, inode)
+  return FileBytes(lookup.tree, allocator_, request.file, inode)
       .Locate((next_chunk + kChunksAhead) * chunk_bytes, chunk_bytes);
 }
 
 Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, request.file);
-  FileBytes body(operation.tree, room_, request.file, inode);
+  FileBytes body(operation.tree, allocator_, request.file, inode);
   StartedRead read = body.Read(request.offset, request.size);
   if (!body.gaps().empty()) {
     const bool is_direct = request.path != ReadPath::kReadPages && options_.start_direct_read;
-    if (is_direct && operation.turn.ok()) {
+    if (is_direct && operation.transaction.ok()) {
       read.finish = options_.start_direct_read(
           {body.gaps(), read.bytes(), request.path, PagesAhead(request)});
     }
@@ -112,17 +112,17 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   if (bytes.empty()) return {};
   Operation operation = Begin(Purpose::kWrite);
   const Inode before = LoadFile(operation, file);
-  if (IsTooLarge(offset, bytes.size())) operation.turn.Fail(EFBIG);
+  if (IsTooLarge(offset, bytes.size())) operation.transaction.Fail(EFBIG);
   const bool grows = before.size > kLargeFileBytes && offset + bytes.size() > before.size;
-  if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
+  if (grows && disk_state_ != quorum::SpaceState::kOk) operation.transaction.Fail(ENOSPC);
   Inode inode = before;
-  FileBytes body(operation.tree, room_, file, inode);
+  FileBytes body(operation.tree, allocator_, file, inode);
   // The lookup waits while a commit is ordered, and a bulk load only replaces zeros. This assumes
   // that the unwritten bytes are at the file's end. If they are not, whole pages are logged.
   const bool may_have_data = offset + preallocations_.bytes(file) < before.size;
-  if (operation.turn.ok() && may_have_data)
+  if (operation.transaction.ok() && may_have_data)
     body.WantCached(offset, bytes.size(), options_.is_cached);
-  if (operation.turn.ok()) body.Write(offset, bytes, options_.was_blank);
+  if (operation.transaction.ok()) body.Write(offset, bytes, options_.was_blank);
   inode.modified = inode.changed = now;
   const bool is_recent =
       inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;
@@ -142,10 +142,10 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
 Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
   Inode inode = LoadFile(operation, file);
-  if (IsTooLarge(size, 0)) operation.turn.Fail(EFBIG);
+  if (IsTooLarge(size, 0)) operation.transaction.Fail(EFBIG);
   const uint64_t old_size = inode.size;
   if (size > old_size) {
-    if (disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
+    if (disk_state_ != quorum::SpaceState::kOk) operation.transaction.Fail(ENOSPC);
     inode.size = size;
     inode.modified = inode.changed = now;
     operation.inodes.Store(file, inode);
@@ -158,8 +158,8 @@ Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
 Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTime now) {
   Operation operation = Begin(Purpose::kFree);
   Inode inode = LoadFile(operation, file);
-  if (IsTooLarge(offset, size)) operation.turn.Fail(EFBIG);
-  FileBytes body(operation.tree, room_, file, inode);
+  if (IsTooLarge(offset, size)) operation.transaction.Fail(EFBIG);
+  FileBytes body(operation.tree, allocator_, file, inode);
   const uint64_t start = body.LastStep(offset, offset + size, options_.max_extents_per_step);
   body.Zero(start, offset + size);
   const bool has_more = start != offset && start < inode.size;
@@ -174,14 +174,14 @@ Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTim
 Answer<uint64_t> FileSystem::NextData(Ino file, uint64_t offset) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, file);
-  const uint64_t data = FileBytes(operation.tree, room_, file, inode).NextData(offset);
+  const uint64_t data = FileBytes(operation.tree, allocator_, file, inode).NextData(offset);
   return {End(operation), data};
 }
 
 Answer<uint64_t> FileSystem::NextHole(Ino file, uint64_t offset) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, file);
-  const uint64_t hole = FileBytes(operation.tree, room_, file, inode).NextHole(offset);
+  const uint64_t hole = FileBytes(operation.tree, allocator_, file, inode).NextHole(offset);
   return {End(operation), hole};
 }
 

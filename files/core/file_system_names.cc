@@ -9,10 +9,10 @@ namespace hexad::compute::files {
 
 Answer<Attributes> FileSystem::Find(Ino folder, std::string_view name) {
   Operation operation = Begin(Purpose::kRead);
-  operation.turn.Fail(CheckName(name));
+  operation.transaction.Fail(CheckName(name));
   operation.inodes.LoadFolder(folder);
   const auto found = operation.names.Find(folder, name);
-  if (!found.has_value()) operation.turn.Fail(ENOENT);
+  if (!found.has_value()) operation.transaction.Fail(ENOENT);
   const Ino ino = found.value_or(Named()).ino;
   const Inode inode = operation.inodes.Load(ino);
   return {End(operation), AttributesOf(ino, inode)};
@@ -21,10 +21,10 @@ Answer<Attributes> FileSystem::Find(Ino folder, std::string_view name) {
 Answer<Attributes> FileSystem::Make(Ino folder, std::string_view name, const NewFile& file,
                                     FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
-  Turn& turn = operation.turn;
-  turn.Fail(CheckName(name));
+  Transaction& transaction = operation.transaction;
+  transaction.Fail(CheckName(name));
   const Inode parent = operation.inodes.LoadFolder(folder);
-  if (operation.names.Find(folder, name).has_value()) turn.Fail(EEXIST);
+  if (operation.names.Find(folder, name).has_value()) transaction.Fail(EEXIST);
   Inode inode;
   inode.mode = file.mode & (S_IFMT | kPermissionBits);
   inode.links = inode.IsFolder() ? 2 : 1;
@@ -39,10 +39,10 @@ Answer<Attributes> FileSystem::Make(Ino folder, std::string_view name, const New
   if (inode.IsFolder()) inode.parent = folder;
   const bool is_link = S_ISLNK(inode.mode);
   if ((inode.mode & S_IFMT) == 0) inode.mode |= S_IFREG;  // as mknod(2) says
-  if (is_link && file.target.empty()) turn.Fail(ENOENT);
-  if (is_link && file.target.size() > kMostTargetBytes) turn.Fail(ENAMETOOLONG);
-  const Ino ino(turn.superblock.next_ino++);
-  ++turn.superblock.files;
+  if (is_link && file.target.empty()) transaction.Fail(ENOENT);
+  if (is_link && file.target.size() > kMostTargetBytes) transaction.Fail(ENAMETOOLONG);
+  const Ino ino(transaction.superblock.next_ino++);
+  ++transaction.superblock.files;
   if (is_link) {
     inode.size = file.target.size();
     operation.inodes.StoreTarget(ino, file.target);
@@ -55,14 +55,14 @@ Answer<Attributes> FileSystem::Make(Ino folder, std::string_view name, const New
 
 Answer<Attributes> FileSystem::Link(Ino file, Ino folder, std::string_view name, FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
-  Turn& turn = operation.turn;
-  turn.Fail(CheckName(name));
+  Transaction& transaction = operation.transaction;
+  transaction.Fail(CheckName(name));
   Inode inode = operation.inodes.Load(file);
   operation.inodes.LoadFolder(folder);
-  if (inode.IsFolder()) turn.Fail(EPERM);
-  if (inode.links == 0) turn.Fail(ENOENT);
-  if (inode.links == INT32_MAX) turn.Fail(EMLINK);
-  if (operation.names.Find(folder, name).has_value()) turn.Fail(EEXIST);
+  if (inode.IsFolder()) transaction.Fail(EPERM);
+  if (inode.links == 0) transaction.Fail(ENOENT);
+  if (inode.links == INT32_MAX) transaction.Fail(EMLINK);
+  if (operation.names.Find(folder, name).has_value()) transaction.Fail(EEXIST);
   ++inode.links;
   inode.changed = now;
   operation.inodes.Store(file, inode);
@@ -73,15 +73,15 @@ Answer<Attributes> FileSystem::Link(Ino file, Ino folder, std::string_view name,
 
 Answer<Done> FileSystem::Remove(Ino folder, std::string_view name, bool is_folder, FileTime now) {
   Operation operation = Begin(Purpose::kFree);
-  Turn& turn = operation.turn;
-  turn.Fail(CheckName(name));
+  Transaction& transaction = operation.transaction;
+  transaction.Fail(CheckName(name));
   operation.inodes.LoadFolder(folder);
   const auto found = operation.names.Find(folder, name);
-  if (!found.has_value()) turn.Fail(ENOENT);
+  if (!found.has_value()) transaction.Fail(ENOENT);
   const Named named = found.value_or(Named());
-  if (is_folder && !S_ISDIR(named.type)) turn.Fail(ENOTDIR);
-  if (!is_folder && S_ISDIR(named.type)) turn.Fail(EISDIR);
-  if (is_folder && !operation.names.IsEmpty(named.ino)) turn.Fail(ENOTEMPTY);
+  if (is_folder && !S_ISDIR(named.type)) transaction.Fail(ENOTDIR);
+  if (!is_folder && S_ISDIR(named.type)) transaction.Fail(EISDIR);
+  if (is_folder && !operation.names.IsEmpty(named.ino)) transaction.Fail(ENOTEMPTY);
   operation.names.Erase(folder, named.place);
   DropLink(operation, named.ino, now);
   operation.inodes.TouchFolder(folder, -1, is_folder ? -1 : 0, now);
@@ -91,25 +91,25 @@ Answer<Done> FileSystem::Remove(Ino folder, std::string_view name, bool is_folde
 Answer<Done> FileSystem::Rename(Ino from, std::string_view name, Ino to, std::string_view as,
                                 Renaming how, FileTime now) {
   Operation operation = Begin(Purpose::kFree);
-  Turn& turn = operation.turn;
-  turn.Fail(CheckName(name));
-  turn.Fail(CheckName(as));
+  Transaction& transaction = operation.transaction;
+  transaction.Fail(CheckName(name));
+  transaction.Fail(CheckName(as));
   operation.inodes.LoadFolder(from);
-  if (operation.inodes.LoadFolder(to).links == 0) turn.Fail(ENOENT);  // it was removed
+  if (operation.inodes.LoadFolder(to).links == 0) transaction.Fail(ENOENT);  // it was removed
   const auto found = operation.names.Find(from, name);
   const auto there = operation.names.Find(to, as);
-  if (!found.has_value()) turn.Fail(ENOENT);
-  if (how == Renaming::kKeep && there.has_value()) turn.Fail(EEXIST);
-  if (how == Renaming::kExchange && !there.has_value()) turn.Fail(ENOENT);
+  if (!found.has_value()) transaction.Fail(ENOENT);
+  if (how == Renaming::kKeep && there.has_value()) transaction.Fail(EEXIST);
+  if (how == Renaming::kExchange && !there.has_value()) transaction.Fail(ENOENT);
   const Named moved = found.value_or(Named());
   const bool is_folder = S_ISDIR(moved.type);
   if (there.has_value() && there->ino == moved.ino) return {End(operation)};  // as rename(2) says
   if (is_folder && from != to) operation.inodes.CheckOutside(to, moved.ino);
   if (how == Renaming::kReplace && there.has_value()) {
     const bool was_folder = S_ISDIR(there->type);
-    if (is_folder && !was_folder) turn.Fail(ENOTDIR);
-    if (!is_folder && was_folder) turn.Fail(EISDIR);
-    if (was_folder && !operation.names.IsEmpty(there->ino)) turn.Fail(ENOTEMPTY);
+    if (is_folder && !was_folder) transaction.Fail(ENOTDIR);
+    if (!is_folder && was_folder) transaction.Fail(EISDIR);
+    if (was_folder && !operation.names.IsEmpty(there->ino)) transaction.Fail(ENOTEMPTY);
   }
   const auto move = [&](const Named& file, Ino folder) {
     Inode inode = operation.inodes.Load(file.ino);
@@ -121,7 +121,7 @@ Answer<Done> FileSystem::Rename(Ino from, std::string_view name, Ino to, std::st
   int folders_there = is_folder ? 1 : 0;
   int entries_here = -1;
   int folders_here = -folders_there;
-  if (how == Renaming::kExchange && turn.ok()) {
+  if (how == Renaming::kExchange && transaction.ok()) {
     const int was_folder = S_ISDIR(there->type) ? 1 : 0;
     if (was_folder == 1 && from != to) operation.inodes.CheckOutside(from, there->ino);
     operation.names.Replace(from, name, moved.place, there->ino, there->type);
@@ -129,7 +129,7 @@ Answer<Done> FileSystem::Rename(Ino from, std::string_view name, Ino to, std::st
     entries_here = entries_there = 0;
     folders_here += was_folder;
     folders_there -= was_folder;
-  } else if (turn.ok()) {
+  } else if (transaction.ok()) {
     operation.names.Erase(from, moved.place);
   }
   if (how == Renaming::kReplace && there.has_value()) {
@@ -151,7 +151,7 @@ Answer<Done> FileSystem::Rename(Ino from, std::string_view name, Ino to, std::st
 Answer<std::string> FileSystem::Target(Ino link) {
   Operation operation = Begin(Purpose::kRead);
   const Inode inode = operation.inodes.Load(link);
-  if (!S_ISLNK(inode.mode)) operation.turn.Fail(EINVAL);
+  if (!S_ISLNK(inode.mode)) operation.transaction.Fail(EINVAL);
   std::string target = operation.inodes.LoadTarget(link, inode.size);
   return {End(operation), std::move(target)};
 }

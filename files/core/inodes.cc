@@ -62,9 +62,10 @@ Inode Inodes::Load(Ino ino) {
   Inode inode;
   const auto value = tree_.Find(Key(ino, KeyKind::kInode).view());
   if (!value.has_value()) {
-    tree_.turn().Fail(ENOENT);
+    tree_.transaction().Fail(ENOENT);
   } else if (!ReadValue(*value, inode)) {
-    tree_.turn().FailDamaged(tree_.turn().superblock.root, "leads to a file that cannot be");
+    tree_.transaction().FailDamaged(tree_.transaction().superblock.root,
+                                    "leads to a file that cannot be");
   }
   const auto kept = times_.find(ino);
   if (kept != times_.end()) inode.modified = inode.changed = kept->second;
@@ -73,7 +74,7 @@ Inode Inodes::Load(Ino ino) {
 
 Inode Inodes::LoadFolder(Ino ino) {
   const Inode inode = Load(ino);
-  if (!inode.IsFolder()) tree_.turn().Fail(ENOTDIR);
+  if (!inode.IsFolder()) tree_.transaction().Fail(ENOTDIR);
   return inode;
 }
 
@@ -89,7 +90,7 @@ void Inodes::Erase(Ino ino) {
 
 void Inodes::TouchFolder(Ino folder, int entries, int folders, FileTime now) {
   Inode inode = LoadFolder(folder);
-  if (inode.links == 0) tree_.turn().Fail(ENOENT);
+  if (inode.links == 0) tree_.transaction().Fail(ENOENT);
   inode.size += static_cast<uint64_t>(entries);
   inode.links += static_cast<uint32_t>(folders);
   inode.modified = inode.changed = now;
@@ -99,11 +100,12 @@ void Inodes::TouchFolder(Ino folder, int entries, int folders, FileTime now) {
 void Inodes::CheckOutside(Ino folder, Ino above) {
   // A damaged volume may lead round in a circle: some folder is then met a second time.
   Ino mark = folder;
-  for (uint64_t steps = 1, next_mark = 64; tree_.turn().ok() && folder != kRoot; ++steps) {
-    if (folder == above) return tree_.turn().Fail(EINVAL);
+  for (uint64_t steps = 1, next_mark = 64; tree_.transaction().ok() && folder != kRoot; ++steps) {
+    if (folder == above) return tree_.transaction().Fail(EINVAL);
     folder = LoadFolder(folder).parent;
     if (folder == mark) {
-      return tree_.turn().FailDamaged(tree_.turn().superblock.root, "leads to folders in a circle");
+      return tree_.transaction().FailDamaged(tree_.transaction().superblock.root,
+                                             "leads to folders in a circle");
     }
     if (steps == next_mark) {
       mark = folder;
@@ -124,10 +126,11 @@ void Inodes::StoreTarget(Ino link, std::string_view target) {
 std::string Inodes::LoadTarget(Ino link, uint64_t size) {
   const Key prefix(link, KeyKind::kTarget);
   std::string target;
-  for (uint8_t part = 0; tree_.turn().ok() && target.size() < size; ++part) {
+  for (uint8_t part = 0; tree_.transaction().ok() && target.size() < size; ++part) {
     const auto piece = tree_.Find(Key(prefix).Add(part).view());
     if (!piece.has_value() || piece->empty() || part > kMostTargetBytes / kTargetPartBytes) {
-      tree_.turn().FailDamaged(tree_.turn().superblock.root, "leads to a link without its target");
+      tree_.transaction().FailDamaged(tree_.transaction().superblock.root,
+                                      "leads to a link without its target");
       break;
     }
     target += *piece;

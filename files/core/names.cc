@@ -46,7 +46,8 @@ std::optional<Entry> Names::From(Ino folder, uint64_t place) {
   entry.name = reader.Bytes(reader.remaining());
   entry.place = *found;
   if (reader.ok() && CheckName(entry.name) == 0) return entry;
-  tree_.turn().FailDamaged(tree_.turn().superblock.root, "leads to a name that cannot be");
+  tree_.transaction().FailDamaged(tree_.transaction().superblock.root,
+                                  "leads to a name that cannot be");
   return std::nullopt;
 }
 
@@ -64,7 +65,7 @@ void Names::Add(Ino folder, std::string_view name, Ino ino, uint32_t type) {
   for (auto entry = From(folder, place); entry.has_value() && entry->place == place;
        entry = From(folder, place)) {
     ++place;
-    if (!IsSameHash(place, entry->place)) return tree_.turn().Fail(ENOSPC);
+    if (!IsSameHash(place, entry->place)) return tree_.transaction().Fail(ENOSPC);
   }
   Replace(folder, name, place, ino, type);
 }

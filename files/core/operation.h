@@ -6,8 +6,8 @@
 
 #include "files/core/inodes.h"
 #include "files/core/names.h"
+#include "files/core/transaction.h"
 #include "files/core/tree.h"
-#include "files/core/turn.h"
 #include "files/core/types.h"
 
 namespace hexad::compute::files {
@@ -16,13 +16,16 @@ struct Operation {
   // `error`: why it must not begin, or 0.
   Operation(PageStore& store, const Superblock& superblock, uint64_t most_pages,
             const KeptTimes& times, int error)
-      : turn(store, superblock, most_pages), tree(turn), inodes(tree, times), names(tree) {
-    turn.Fail(error);
+      : transaction(store, superblock, most_pages),
+        tree(transaction),
+        inodes(tree, times),
+        names(tree) {
+    transaction.Fail(error);
   }
   Operation(const Operation&) = delete;
   Operation& operator=(const Operation&) = delete;
 
-  Turn turn;
+  Transaction transaction;
   Tree tree;
   Inodes inodes;
   Names names;

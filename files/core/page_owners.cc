@@ -58,7 +58,7 @@ class OwnerScan {
       if (key.starts_with(prefix.view())) {
         visit(operation, ino, std::string_view(key).substr(prefix.view().size()));
       }
-      if (operation.turn.error() == kWantsPages) {
+      if (operation.transaction.error() == kWantsPages) {
         if (!FetchWanted()) return;
         continue;
       }

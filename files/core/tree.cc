@@ -24,143 +24,145 @@ std::string ChildValue(PageNo page) {
 
 }  // namespace
 
-const std::string* Tree::Next(const Way& way) {
-  if (way.empty()) return turn_.ReadNode(turn_.superblock.root);
-  const std::string* parent = turn_.ReadNode(way.back().page);
+const std::string* Tree::Next(const Steps& steps) {
+  if (steps.empty()) return transaction_.ReadNode(transaction_.superblock.root);
+  const std::string* parent = transaction_.ReadNode(steps.back().page);
   if (parent == nullptr) return nullptr;
   const NodeView above(*parent);
-  const PageNo page(above.child(way.back().at));
-  const std::string* bytes = turn_.ReadNode(page);
+  const PageNo page(above.child(steps.back().at));
+  const std::string* bytes = transaction_.ReadNode(page);
   if (bytes == nullptr) return nullptr;
   const NodeView node(*bytes);
   if (node.level() + 1 == above.level() && node.count() > 0) return bytes;
-  turn_.FailDamaged(page, "stands in a wrong place of the tree");
+  transaction_.FailDamaged(page, "stands in a wrong place of the tree");
   return nullptr;
 }
 
-Tree::Way Tree::WayTo(std::string_view key) {
-  Way way;
-  way.reserve(4);
-  PageNo page = turn_.superblock.root;
+Tree::Steps Tree::StepsTo(std::string_view key) {
+  Steps steps;
+  steps.reserve(4);
+  PageNo page = transaction_.superblock.root;
   for (;;) {
-    const std::string* bytes = Next(way);
+    const std::string* bytes = Next(steps);
     if (bytes == nullptr) return {};
     const NodeView node(*bytes);
     if (node.level() == 0) {
-      way.push_back({page, node.LowerBound(key)});
-      return way;
+      steps.push_back({page, node.LowerBound(key)});
+      return steps;
     }
-    way.push_back({page, node.ChildFor(key)});
-    page = PageNo(node.child(way.back().at));
+    steps.push_back({page, node.ChildFor(key)});
+    page = PageNo(node.child(steps.back().at));
   }
 }
 
-bool Tree::MoveOn(Way& way, bool forwards) {
-  way.pop_back();
-  for (; !way.empty(); way.pop_back()) {
-    const std::string* bytes = turn_.ReadNode(way.back().page);
+bool Tree::MoveOn(Steps& steps, bool forwards) {
+  steps.pop_back();
+  for (; !steps.empty(); steps.pop_back()) {
+    const std::string* bytes = transaction_.ReadNode(steps.back().page);
     if (bytes == nullptr) return false;
-    size_t& at = way.back().at;
+    size_t& at = steps.back().at;
     if (forwards ? at + 1 >= NodeView(*bytes).count() : at == 0) continue;
     at += forwards ? 1 : -1;
     break;
   }
-  while (!way.empty()) {
-    const NodeView above(*turn_.ReadNode(way.back().page));
-    const std::string* bytes = Next(way);
+  while (!steps.empty()) {
+    const NodeView above(*transaction_.ReadNode(steps.back().page));
+    const std::string* bytes = Next(steps);
     if (bytes == nullptr) {
-      const size_t last = std::min(above.count(), way.back().at + kReadAhead);
-      for (size_t i = way.back().at + 1; forwards && i < last; ++i) turn_.WantSoon(above.child(i));
+      const size_t last = std::min(above.count(), steps.back().at + kReadAhead);
+      for (size_t i = steps.back().at + 1; forwards && i < last; ++i)
+        transaction_.WantSoon(above.child(i));
       return false;
     }
     const NodeView node(*bytes);
-    way.push_back({PageNo(above.child(way.back().at)), forwards ? 0 : node.count() - 1});
+    steps.push_back({PageNo(above.child(steps.back().at)), forwards ? 0 : node.count() - 1});
     if (node.level() == 0) return true;
   }
   return false;
 }
 
 std::optional<std::string_view> Tree::Find(std::string_view key) {
-  const Way way = WayTo(key);
-  if (way.empty()) return std::nullopt;
-  const NodeView node(*turn_.ReadNode(way.back().page));
-  const size_t at = way.back().at;
+  const Steps steps = StepsTo(key);
+  if (steps.empty()) return std::nullopt;
+  const NodeView node(*transaction_.ReadNode(steps.back().page));
+  const size_t at = steps.back().at;
   if (at == node.count() || node.key(at) != key) return std::nullopt;
   return node.value(at);
 }
 
-std::optional<Tree::Item> Tree::ItemAt(const Way& way) {
-  const NodeView low(*turn_.ReadNode(way.back().page));
-  const Item item{low.key(way.back().at), low.value(way.back().at)};
-  for (size_t i = 0; i + 1 < way.size(); ++i) {
-    const NodeView node(*turn_.ReadNode(way[i].page));
-    if (node.ChildFor(item.key) == way[i].at) continue;
-    turn_.FailDamaged(way.back().page, kWrongKeys);
+std::optional<Tree::Item> Tree::ItemAt(const Steps& steps) {
+  const NodeView low(*transaction_.ReadNode(steps.back().page));
+  const Item item{low.key(steps.back().at), low.value(steps.back().at)};
+  for (size_t i = 0; i + 1 < steps.size(); ++i) {
+    const NodeView node(*transaction_.ReadNode(steps[i].page));
+    if (node.ChildFor(item.key) == steps[i].at) continue;
+    transaction_.FailDamaged(steps.back().page, kWrongKeys);
     return std::nullopt;
   }
   return item;
 }
 
 std::optional<Tree::Item> Tree::FindFrom(std::string_view key) {
-  Way way = WayTo(key);
-  if (way.empty()) return std::nullopt;
-  const bool is_behind = way.back().at == NodeView(*turn_.ReadNode(way.back().page)).count();
-  if (is_behind && !MoveOn(way, true)) return std::nullopt;
-  const auto item = ItemAt(way);
-  if (item.has_value() && item->key < key) turn_.FailDamaged(way.back().page, kWrongKeys);
-  return turn_.ok() ? item : std::nullopt;
+  Steps steps = StepsTo(key);
+  if (steps.empty()) return std::nullopt;
+  const bool is_behind =
+      steps.back().at == NodeView(*transaction_.ReadNode(steps.back().page)).count();
+  if (is_behind && !MoveOn(steps, true)) return std::nullopt;
+  const auto item = ItemAt(steps);
+  if (item.has_value() && item->key < key) transaction_.FailDamaged(steps.back().page, kWrongKeys);
+  return transaction_.ok() ? item : std::nullopt;
 }
 
 std::optional<Tree::Item> Tree::FindUpTo(std::string_view key) {
-  Way way = WayTo(key);
-  if (way.empty()) return std::nullopt;
-  const NodeView node(*turn_.ReadNode(way.back().page));
-  size_t& at = way.back().at;
+  Steps steps = StepsTo(key);
+  if (steps.empty()) return std::nullopt;
+  const NodeView node(*transaction_.ReadNode(steps.back().page));
+  size_t& at = steps.back().at;
   if (at == node.count() || node.key(at) != key) {
     if (at > 0) {
       --at;
-    } else if (!MoveOn(way, false)) {
+    } else if (!MoveOn(steps, false)) {
       return std::nullopt;
     }
   }
-  const auto item = ItemAt(way);
-  if (item.has_value() && item->key > key) turn_.FailDamaged(way.back().page, kWrongKeys);
-  return turn_.ok() ? item : std::nullopt;
+  const auto item = ItemAt(steps);
+  if (item.has_value() && item->key > key) transaction_.FailDamaged(steps.back().page, kWrongKeys);
+  return transaction_.ok() ? item : std::nullopt;
 }
 
 void Tree::Put(std::string_view key, std::string_view value) {
   INVARIANT(key.size() <= kMostKeyBytes && value.size() <= kMostValueBytes);
-  Way way = WayTo(key);
-  if (way.empty()) return;
-  const auto [low, at] = way.back();
-  const NodeView node(*turn_.ReadNode(low));
+  Steps steps = StepsTo(key);
+  if (steps.empty()) return;
+  const auto [low, at] = steps.back();
+  const NodeView node(*transaction_.ReadNode(low));
   if (at < node.count() && node.key(at) == key) {
     const std::string_view old = node.value(at);
     if (old == value) return;
     const bool is_as_long = old.size() == value.size();
-    std::string* page = turn_.ChangeNode(low);
+    std::string* page = transaction_.ChangeNode(low);
     if (is_as_long) return SetValue(*page, at, value);
     EraseEntries(*page, at, 1);
   }
-  Insert(way, key, value);
+  Insert(steps, key, value);
 }
 
-void Tree::Insert(Way& way, std::string_view key, std::string_view value) {
-  const auto [low, at] = way.back();
-  std::string* page = turn_.ChangeNode(low);
+void Tree::Insert(Steps& steps, std::string_view key, std::string_view value) {
+  const auto [low, at] = steps.back();
+  std::string* page = transaction_.ChangeNode(low);
   if (page == nullptr) return;
   const NodeView node(*page);
   const bool fits =
       (at == 0 || node.key(at - 1) < key) && (at == node.count() || key < node.key(at));
-  if (!fits) return turn_.FailDamaged(low, kWrongKeys);
-  if (!InsertEntry(*page, at, key, value)) Split(way, key, value);
+  if (!fits) return transaction_.FailDamaged(low, kWrongKeys);
+  if (!InsertEntry(*page, at, key, value)) Split(steps, key, value);
 }
 
-void Tree::Split(Way& way, std::string_view key, std::string_view value) {
-  const PageNo right_page = NewNode(way);
-  const auto [left_page, at] = way.back();
-  std::string* right = turn_.Renew(right_page, true);
-  std::string* left = turn_.ChangeNode(left_page);
+void Tree::Split(Steps& steps, std::string_view key, std::string_view value) {
+  const PageNo right_page = NewNode(steps);
+  const auto [left_page, at] = steps.back();
+  std::string* right = transaction_.Renew(right_page, true);
+  std::string* left = transaction_.ChangeNode(left_page);
   if (right == nullptr || left == nullptr) return;
   const NodeView node(*left);
   const size_t count = node.count();
@@ -183,59 +185,59 @@ void Tree::Split(Way& way, std::string_view key, std::string_view value) {
     const bool goes_left = at <= from;
     INVARIANT(InsertEntry(goes_left ? *left : *right, goes_left ? at : at - from, key, value));
   }
-  way.pop_back();
-  if (way.empty()) return AddRoot(left_page, first_key, right_page);
-  ++way.back().at;
-  Insert(way, first_key, ChildValue(right_page));
+  steps.pop_back();
+  if (steps.empty()) return AddRoot(left_page, first_key, right_page);
+  ++steps.back().at;
+  Insert(steps, first_key, ChildValue(right_page));
 }
 
 void Tree::AddRoot(PageNo left, std::string_view key, PageNo right) {
   const PageNo root = NewNode({{left}, {right}});
-  const std::string* below = turn_.ReadNode(left);
-  std::string* page = turn_.Renew(root, true);
+  const std::string* below = transaction_.ReadNode(left);
+  std::string* page = transaction_.Renew(root, true);
   if (page == nullptr || below == nullptr) return;
   const unsigned level = NodeView(*below).level() + 1;
   if (level == kMostLevels)
-    return turn_.FailDamaged(left, "has too many levels of the tree below it");
+    return transaction_.FailDamaged(left, "has too many levels of the tree below it");
   MakeNode(*page, level);
   INVARIANT(InsertEntry(*page, 0, "", ChildValue(left)));
   INVARIANT(InsertEntry(*page, 1, key, ChildValue(right)));
-  turn_.superblock.root = root;
+  transaction_.superblock.root = root;
 }
 
 void Tree::Erase(std::string_view key) {
-  Way way = WayTo(key);
-  if (way.empty()) return;
-  const auto [low, at] = way.back();
-  const NodeView node(*turn_.ReadNode(low));
+  Steps steps = StepsTo(key);
+  if (steps.empty()) return;
+  const auto [low, at] = steps.back();
+  const NodeView node(*transaction_.ReadNode(low));
   if (at == node.count() || node.key(at) != key) {
-    return turn_.FailDamaged(low, "lacks an entry that others refer to");
+    return transaction_.FailDamaged(low, "lacks an entry that others refer to");
   }
-  EraseEntries(*turn_.ChangeNode(low), at, 1);
-  Shrink(way);
+  EraseEntries(*transaction_.ChangeNode(low), at, 1);
+  Shrink(steps);
 }
 
-void Tree::Shrink(Way& way) {
-  while (way.size() > 1) {
-    const PageNo low = way.back().page;
-    const std::string* page = turn_.ReadNode(low);
+void Tree::Shrink(Steps& steps) {
+  while (steps.size() > 1) {
+    const PageNo low = steps.back().page;
+    const std::string* page = transaction_.ReadNode(low);
     if (page == nullptr) return;
     const NodeView node(*page);
     if (node.count() == 0) {
       FreeNode(low);
-      EraseChild(way[way.size() - 2]);
-    } else if (node.used_bytes() >= NodeCapacity(page->size()) / 4 || !JoinNeighbour(way)) {
+      EraseChild(steps[steps.size() - 2]);
+    } else if (node.used_bytes() >= NodeCapacity(page->size()) / 4 || !JoinNeighbour(steps)) {
       return;
     }
-    way.pop_back();
+    steps.pop_back();
   }
   LowerRoot();
 }
 
-// False: there is none with enough room, or the turn has failed.
-bool Tree::JoinNeighbour(const Way& way) {
-  const Step parent = way[way.size() - 2];
-  const std::string* above = turn_.ReadNode(parent.page);
+// False: there is none with enough room, or the transaction has failed.
+bool Tree::JoinNeighbour(const Steps& steps) {
+  const Step parent = steps[steps.size() - 2];
+  const std::string* above = transaction_.ReadNode(parent.page);
   if (above == nullptr || NodeView(*above).count() < 2) return false;
   const size_t left_at = parent.at == 0 ? 0 : parent.at - 1;
   const NodeView node_above(*above);
@@ -247,14 +249,14 @@ bool Tree::JoinNeighbour(const Way& way) {
   if (left_bytes == nullptr || right_bytes == nullptr) return false;
   const NodeView left(*left_bytes);
   const NodeView right(*right_bytes);
-  const size_t capacity = NodeCapacity(turn_.page_size());
+  const size_t capacity = NodeCapacity(transaction_.page_size());
   if (left.used_bytes() + right.used_bytes() > capacity / 4 * 3) return false;
   const std::string_view first = right.level() > 0 ? between : right.key(0);
   if (left_page == right_page || left.key(left.count() - 1) >= first) {
-    turn_.FailDamaged(right_page, kWrongKeys);
+    transaction_.FailDamaged(right_page, kWrongKeys);
     return false;
   }
-  std::string* joined = turn_.ChangeNode(left_page);
+  std::string* joined = transaction_.ChangeNode(left_page);
   const size_t count = NodeView(*joined).count();
   for (size_t i = 0; i < right.count(); ++i) {
     INVARIANT(InsertEntry(*joined, count + i, i == 0 ? first : right.key(i), right.value(i)));
@@ -265,7 +267,7 @@ bool Tree::JoinNeighbour(const Way& way) {
 }
 
 void Tree::EraseChild(const Step& parent) {
-  std::string* page = turn_.ChangeNode(parent.page);
+  std::string* page = transaction_.ChangeNode(parent.page);
   if (page == nullptr) return;
   EraseEntries(*page, parent.at, 1);
   const NodeView node(*page);
@@ -277,42 +279,42 @@ void Tree::EraseChild(const Step& parent) {
 
 void Tree::LowerRoot() {
   for (;;) {
-    const PageNo root = turn_.superblock.root;
-    const std::string* bytes = turn_.ReadNode(root);
+    const PageNo root = transaction_.superblock.root;
+    const std::string* bytes = transaction_.ReadNode(root);
     if (bytes == nullptr) return;
     const NodeView node(*bytes);
     if (node.level() == 0 || node.count() > 1) return;
-    if (node.count() == 0) return MakeNode(*turn_.ChangeNode(root), 0);
+    if (node.count() == 0) return MakeNode(*transaction_.ChangeNode(root), 0);
     const PageNo child(node.child(0));
     if (Next({{root}}) == nullptr) return;
     FreeNode(root);
-    turn_.superblock.root = child;
+    transaction_.superblock.root = child;
   }
 }
 
 void Tree::Make() {
   const PageNo root = NewNode({});
-  std::string* page = turn_.Renew(root, true);
+  std::string* page = transaction_.Renew(root, true);
   if (page == nullptr) return;
   MakeNode(*page, 0);
-  turn_.superblock.root = root;
+  transaction_.superblock.root = root;
 }
 
-PageNo Tree::NewNode(const Way& in_use) {
-  Superblock& superblock = turn_.superblock;
+PageNo Tree::NewNode(const Steps& in_use) {
+  Superblock& superblock = transaction_.superblock;
   PageNo page = superblock.free_nodes;
   if (page != PageNo(0)) {
-    const std::string* bytes = turn_.Read(page);
+    const std::string* bytes = transaction_.Read(page);
     if (bytes == nullptr) return PageNo(0);
     if (LoadLe<uint32_t>(bytes->data()) != kFreeMagic) {
-      turn_.FailDamaged(page, "is in use, and stands in the list of the tree's free pages");
+      transaction_.FailDamaged(page, "is in use, and stands in the list of the tree's free pages");
       return PageNo(0);
     }
     superblock.free_nodes = PageNo(LoadLe<uint32_t>(bytes->data() + sizeof(kFreeMagic)));
   } else {
     if (superblock.next_node == superblock.nodes_end) {
-      if (superblock.end > UINT32_MAX - kNodesInRun) turn_.Fail(ENOSPC);
-      if (!turn_.Use(kNodesInRun)) return PageNo(0);
+      if (superblock.end > UINT32_MAX - kNodesInRun) transaction_.Fail(ENOSPC);
+      if (!transaction_.Use(kNodesInRun)) return PageNo(0);
       superblock.next_node = superblock.end;
       superblock.end += kNodesInRun;
       superblock.nodes_end = superblock.end;
@@ -321,16 +323,16 @@ PageNo Tree::NewNode(const Way& in_use) {
   }
   const bool is_taken = std::ranges::any_of(in_use, [&](const Step& s) { return s.page == page; });
   if (!is_taken) return page;
-  turn_.FailDamaged(page, "is in use, and counts as free");
+  transaction_.FailDamaged(page, "is in use, and counts as free");
   return PageNo(0);
 }
 
 void Tree::FreeNode(PageNo page) {
-  std::string* bytes = turn_.Renew(page);
+  std::string* bytes = transaction_.Renew(page);
   if (bytes == nullptr) return;
   StoreLe(bytes->data(), kFreeMagic);
-  StoreLe(bytes->data() + sizeof(kFreeMagic), turn_.superblock.free_nodes.value());
-  turn_.superblock.free_nodes = page;
+  StoreLe(bytes->data() + sizeof(kFreeMagic), transaction_.superblock.free_nodes.value());
+  transaction_.superblock.free_nodes = page;
 }
 
 }  // namespace hexad::compute::files

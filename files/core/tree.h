@@ -11,11 +11,11 @@
 #include <string_view>
 #include <vector>
 
-#include "files/core/turn.h"
+#include "files/core/transaction.h"
 
 namespace hexad::compute::files {
 
-// Belongs to one operation, as its Turn does. After an error of the turn nothing is found.
+// Belongs to one operation, as its Transaction does. After an error of the transaction nothing is found.
 class Tree {
  public:
   // Valid until the tree is changed.
@@ -24,9 +24,9 @@ class Tree {
     std::string_view value;
   };
 
-  explicit Tree(Turn& turn) : turn_(turn) {}
+  explicit Tree(Transaction& transaction) : transaction_(transaction) {}
 
-  Turn& turn() { return turn_; }
+  Transaction& transaction() { return transaction_; }
   std::optional<std::string_view> Find(std::string_view key);
   std::optional<Item> FindFrom(std::string_view key);  // the first that is not below it
   std::optional<Item> FindUpTo(std::string_view key);  // the last that is not above it
@@ -41,32 +41,32 @@ class Tree {
  private:
   struct Step {
     PageNo page;
-    size_t at = 0;  // the entry that the way goes through
+    size_t at = 0;  // the entry that the descent goes through
   };
-  using Way = std::vector<Step>;  // from the root to a lowest page
+  using Steps = std::vector<Step>;  // from the root to a lowest page
 
-  // To where the key stands, or would stand. Empty: the turn has failed.
-  Way WayTo(std::string_view key);
-  // To the next lowest page, or to the one before. False: there is none, or the turn has failed.
-  bool MoveOn(Way& way, bool forwards);
-  // The entry where the way ends, if that is where WayTo finds its key. Otherwise the turn fails: who
+  // To where the key stands, or would stand. Empty: the transaction has failed.
+  Steps StepsTo(std::string_view key);
+  // To the next lowest page, or to the one before. False: there is none, or the transaction has failed.
+  bool MoveOn(Steps& steps, bool forwards);
+  // The entry where the steps end, if that is where StepsTo finds its key. Otherwise the transaction fails: who
   // follows the keys of a damaged tree must not walk in a circle.
-  std::optional<Item> ItemAt(const Way& way);
-  // The page that the way leads to next. nullptr: the turn has failed.
-  const std::string* Next(const Way& way);
-  void Insert(Way& way, std::string_view key, std::string_view value);
-  void Split(Way& way, std::string_view key, std::string_view value);
+  std::optional<Item> ItemAt(const Steps& steps);
+  // The page that the steps lead to next. nullptr: the transaction has failed.
+  const std::string* Next(const Steps& steps);
+  void Insert(Steps& steps, std::string_view key, std::string_view value);
+  void Split(Steps& steps, std::string_view key, std::string_view value);
   void AddRoot(PageNo left, std::string_view key, PageNo right);
-  void Shrink(Way& way);
-  bool JoinNeighbour(const Way& way);
+  void Shrink(Steps& steps);
+  bool JoinNeighbour(const Steps& steps);
   void EraseChild(const Step& parent);
   void LowerRoot();
 
-  // A page for the tree that is none of `in_use`. Page 0: the turn has failed.
-  PageNo NewNode(const Way& in_use);
+  // A page for the tree that is none of `in_use`. Page 0: the transaction has failed.
+  PageNo NewNode(const Steps& in_use);
   void FreeNode(PageNo page);
 
-  Turn& turn_;
+  Transaction& transaction_;
 };
 
 }  // namespace hexad::compute::files

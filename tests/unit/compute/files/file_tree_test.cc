@@ -26,12 +26,12 @@ class Trees {
 
   template <class Change>
   void Do(Change change) {
-    Turn turn(store, superblock, 1 << 20);
-    Tree tree(turn);
+    Transaction transaction(store, superblock, 1 << 20);
+    Tree tree(transaction);
     change(tree);
-    RC_ASSERT(turn.error() == 0);
-    turn.Commit();
-    superblock = turn.superblock;
+    RC_ASSERT(transaction.error() == 0);
+    transaction.Commit();
+    superblock = transaction.superblock;
   }
   void Put(const std::string& key, const std::string& value) {
     Do([&](Tree& tree) { tree.Put(key, value); });
@@ -65,7 +65,8 @@ class Trees {
   unsigned Levels() {
     unsigned levels = 0;
     Do([&](Tree& tree) {
-      levels = NodeView(*tree.turn().ReadNode(tree.turn().superblock.root)).level() + 1;
+      levels =
+          NodeView(*tree.transaction().ReadNode(tree.transaction().superblock.root)).level() + 1;
     });
     return levels;
   }

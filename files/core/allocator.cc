@@ -1,4 +1,4 @@
-#include "files/core/room.h"
+#include "files/core/allocator.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -34,25 +34,26 @@ std::optional<PageRun> StoredBehind(Tree& tree, uint32_t page) {
   const auto end = NumberBehind<uint32_t>(prefix, item->key);
   if (!end.has_value()) return std::nullopt;
   const uint32_t count = item->value.size() == 4 ? LoadLe<uint32_t>(item->value.data()) : 0;
-  if (count > 0 && count < *end && *end < tree.turn().superblock.end) {
+  if (count > 0 && count < *end && *end < tree.transaction().superblock.end) {
     return PageRun{*end - count, *end};
   }
-  tree.turn().FailDamaged(PageNo(*end), "ends a free run that cannot be");
+  tree.transaction().FailDamaged(PageNo(*end), "ends a free run that cannot be");
   return std::nullopt;
 }
 
 }  // namespace
 
-std::optional<PageRun> Room::FreeFrom(Tree& tree, uint32_t from) {
+std::optional<PageRun> Allocator::FreeFrom(Tree& tree, uint32_t from) {
   const auto stored = StoredBehind(tree, from);
-  if (stored.has_value() || !tree.turn().ok()) return stored;
-  const uint32_t end = tree.turn().superblock.end;
-  const auto most = static_cast<uint32_t>(std::min<uint64_t>(tree.turn().most_pages(), UINT32_MAX));
+  if (stored.has_value() || !tree.transaction().ok()) return stored;
+  const uint32_t end = tree.transaction().superblock.end;
+  const auto most =
+      static_cast<uint32_t>(std::min<uint64_t>(tree.transaction().most_pages(), UINT32_MAX));
   if (std::max(end, from) >= most) return std::nullopt;
   return PageRun{end, most};
 }
 
-std::optional<PageRun> Room::OpenFrom(Tree& tree, uint32_t from, Ino file) const {
+std::optional<PageRun> Allocator::OpenFrom(Tree& tree, uint32_t from, Ino file) const {
   for (;;) {
     auto run = FreeFrom(tree, from);
     if (!run.has_value()) return std::nullopt;
@@ -70,7 +71,7 @@ std::optional<PageRun> Room::OpenFrom(Tree& tree, uint32_t from, Ino file) const
   }
 }
 
-std::optional<PageRun> Room::Choose(Tree& tree, const Request& request) {
+std::optional<PageRun> Allocator::Choose(Tree& tree, const Request& request) {
   if (request.behind != 0) {
     const auto run = OpenFrom(tree, request.behind, request.file);
     if (run.has_value() && run->first == request.behind) return run;
@@ -80,7 +81,7 @@ std::optional<PageRun> Room::Choose(Tree& tree, const Request& request) {
   uint32_t from = next_;
   for (int i = 0; i < kMostLookedAt; ++i) {
     const auto run = OpenFrom(tree, from, request.file);
-    if (!run.has_value() || run->first >= tree.turn().superblock.end) {
+    if (!run.has_value() || run->first >= tree.transaction().superblock.end) {
       if (has_begun_again) break;
       has_begun_again = true;
       from = 0;
@@ -92,25 +93,25 @@ std::optional<PageRun> Room::Choose(Tree& tree, const Request& request) {
   }
   const uint32_t enough = std::min(request.pages, kLongEnough);
   if (!longest.has_value() || longest->count() < enough) {
-    const auto at_end = OpenFrom(tree, tree.turn().superblock.end, request.file);
+    const auto at_end = OpenFrom(tree, tree.transaction().superblock.end, request.file);
     if (at_end.has_value()) return at_end;
   }
   if (longest.has_value()) next_ = longest->first;
   return longest;
 }
 
-PageRun Room::Take(Tree& tree, const Request& request) {
-  Turn& turn = tree.turn();
+PageRun Allocator::Take(Tree& tree, const Request& request) {
+  Transaction& transaction = tree.transaction();
   auto chosen = Choose(tree, request);
-  if (!chosen.has_value() && turn.ok()) {
+  if (!chosen.has_value() && transaction.ok()) {
     kept_.clear();
     chosen = Choose(tree, request);
   }
-  if (!chosen.has_value()) turn.Fail(ENOSPC);
-  if (!turn.ok()) return {};
+  if (!chosen.has_value()) transaction.Fail(ENOSPC);
+  if (!transaction.ok()) return {};
   const PageRun taken{chosen->first, chosen->first + std::min(chosen->count(), request.pages)};
-  if (!turn.Use(taken.count())) return {};
-  Superblock& superblock = turn.superblock;
+  if (!transaction.Use(taken.count())) return {};
+  Superblock& superblock = transaction.superblock;
   if (taken.first >= superblock.end) {
     // The tree may need a run for itself: the end moves first.
     const PageRun between{superblock.end, taken.first};
@@ -126,29 +127,29 @@ PageRun Room::Take(Tree& tree, const Request& request) {
       tree.Erase(FreePrefix().Add(whole->end).view());
     }
   }
-  if (!turn.ok()) return {};
+  if (!transaction.ok()) return {};
   Keep(request.file, {taken.end, taken.end + std::min(request.ahead, chosen->end - taken.end)});
   return taken;
 }
 
-void Room::Keep(Ino file, PageRun run) {
+void Allocator::Keep(Ino file, PageRun run) {
   std::erase_if(kept_, [&](const Kept& kept) { return kept.file == file; });
   if (run.count() == 0) return;
   if (kept_.size() == kMostKept) kept_.erase(kept_.begin());
   kept_.push_back({file, run});
 }
 
-void Room::GiveBack(Tree& tree, PageRun run) {
-  Turn& turn = tree.turn();
-  Superblock& superblock = turn.superblock;
+void Allocator::GiveBack(Tree& tree, PageRun run) {
+  Transaction& transaction = tree.transaction();
+  Superblock& superblock = transaction.superblock;
   if (run.first == 0 || run.end > superblock.end) {
-    return turn.FailDamaged(PageNo(run.first), "is given back, and was never in use");
+    return transaction.FailDamaged(PageNo(run.first), "is given back, and was never in use");
   }
-  turn.Release(PageNo(run.first), run.count());
-  turn.Unuse(run.count());
+  transaction.Release(PageNo(run.first), run.count());
+  transaction.Unuse(run.count());
   const std::optional<PageRun> next = StoredBehind(tree, run.first);
   if (next.has_value() && next->first < run.end) {
-    return turn.FailDamaged(PageNo(next->first), "is in use, and counts as free");
+    return transaction.FailDamaged(PageNo(next->first), "is in use, and counts as free");
   }
   const Key before = FreePrefix().Add(run.first);
   const auto left = tree.Find(before.view());

@@ -24,7 +24,7 @@ struct PageRun {
   uint32_t count() const { return end - first; }
 };
 
-class Room {
+class Allocator {
  public:
   struct Request {
     Ino file;
@@ -33,7 +33,7 @@ class Room {
     uint32_t ahead = 0;   // to keep for the file behind what it gets
   };
 
-  // An empty run: the turn has failed; ENOSPC if there is no room.
+  // An empty run: the transaction has failed; ENOSPC if there is no room.
   PageRun Take(Tree& tree, const Request& request);
   static void GiveBack(Tree& tree, PageRun run);
 

@@ -18,10 +18,10 @@
 namespace hexad::compute::files {
 
 // Belongs to one operation. A pointer to a page's bytes is valid until that page is changed.
-class Turn {
+class Transaction {
  public:
   // `most_pages`: the volume's pages that may be used when it ends.
-  Turn(PageStore& store, const Superblock& superblock, uint64_t most_pages)
+  Transaction(PageStore& store, const Superblock& superblock, uint64_t most_pages)
       : superblock(superblock), store_(store), before_(superblock), most_pages_(most_pages) {}
 
   int error() const { return error_; }

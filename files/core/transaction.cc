@@ -1,4 +1,4 @@
-#include "files/core/turn.h"
+#include "files/core/transaction.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -10,17 +10,17 @@
 
 namespace hexad::compute::files {
 
-void Turn::Fail(int error) {
+void Transaction::Fail(int error) {
   if (error_ == 0) error_ = error;
 }
 
-void Turn::FailDamaged(PageNo page, const std::string& what) {
+void Transaction::FailDamaged(PageNo page, const std::string& what) {
   if (error_ != 0) return;
   error_ = EIO;
   damage_ = absl::StrCat("page ", page.value(), " ", what);
 }
 
-bool Turn::Use(uint32_t pages) {
+bool Transaction::Use(uint32_t pages) {
   if (!ok()) return false;
   if (superblock.used_pages + pages > most_pages_) {
     Fail(ENOSPC);
@@ -30,37 +30,37 @@ bool Turn::Use(uint32_t pages) {
   return true;
 }
 
-void Turn::Unuse(uint32_t pages) {
+void Transaction::Unuse(uint32_t pages) {
   superblock.used_pages -= std::min<uint64_t>(superblock.used_pages, pages);
 }
 
-bool Turn::IsInside(PageNo page) {
+bool Transaction::IsInside(PageNo page) {
   if (page.value() > 0 && page.value() < superblock.end) return true;
   FailDamaged(page, "is referred to, and lies outside of what is in use");
   return false;
 }
 
-void Turn::Want(PageNo page) {
+void Transaction::Want(PageNo page) {
   if (fetches_) store_.Want(page);
 }
 
-bool Turn::IsKnown(PageNo page) const {
+bool Transaction::IsKnown(PageNo page) const {
   return changed_.contains(page) || store_.Find(page) != nullptr;
 }
 
-bool Turn::IsHere(PageNo page) {
+bool Transaction::IsHere(PageNo page) {
   if (!ok() || !IsInside(page)) return false;
   if (IsKnown(page)) return true;
   Want(page);
   return false;
 }
 
-void Turn::WantSoon(uint32_t page) {
+void Transaction::WantSoon(uint32_t page) {
   const bool is_inside = page > 0 && page < superblock.end;
   if (error_ == kWantsPages && is_inside && !IsKnown(PageNo(page))) Want(PageNo(page));
 }
 
-const std::string* Turn::Read(PageNo page) {
+const std::string* Transaction::Read(PageNo page) {
   if (!ok() || !IsInside(page)) return nullptr;
   const auto changed = changed_.find(page);
   if (changed != changed_.end()) {
@@ -74,7 +74,7 @@ const std::string* Turn::Read(PageNo page) {
   return nullptr;
 }
 
-const std::string* Turn::ReadNode(PageNo page) {
+const std::string* Transaction::ReadNode(PageNo page) {
   if (!ok() || !IsInside(page)) return nullptr;
   const PageImage* stored = changed_.contains(page) ? nullptr : store_.Find(page);
   if (stored != nullptr && stored->is_node) return stored->bytes.get();
@@ -89,7 +89,7 @@ const std::string* Turn::ReadNode(PageNo page) {
   return is_node ? bytes : nullptr;
 }
 
-std::string* Turn::ChangeAs(PageNo page, bool is_node) {
+std::string* Transaction::ChangeAs(PageNo page, bool is_node) {
   const std::string* bytes = is_node ? ReadNode(page) : Read(page);
   if (bytes == nullptr) return nullptr;
   Changed& changed = changed_[page];
@@ -98,25 +98,25 @@ std::string* Turn::ChangeAs(PageNo page, bool is_node) {
   return changed.bytes.get();
 }
 
-std::string* Turn::Change(PageNo page) { return ChangeAs(page, false); }
+std::string* Transaction::Change(PageNo page) { return ChangeAs(page, false); }
 
-std::string* Turn::ChangeNode(PageNo page) { return ChangeAs(page, true); }
+std::string* Transaction::ChangeNode(PageNo page) { return ChangeAs(page, true); }
 
-std::string* Turn::Renew(PageNo page, bool is_node) {
+std::string* Transaction::Renew(PageNo page, bool is_node) {
   if (!ok() || !IsInside(page)) return nullptr;
   Changed& changed = changed_[page];
   changed = {std::make_shared<std::string>(page_size(), '\0'), is_node, true};
   return changed.bytes.get();
 }
 
-void Turn::Release(PageNo first, uint32_t count) {
+void Transaction::Release(PageNo first, uint32_t count) {
   for (uint32_t i = 0; ok() && i < count; ++i) {
     const PageNo page(first.value() + i);
     changed_[page] = {nullptr, false, true};
   }
 }
 
-void Turn::Commit() {
+void Transaction::Commit() {
   INVARIANT(ok());
   for (auto& [page, changed] : changed_) {
     PageImage image{std::move(changed.bytes), changed.is_node};
