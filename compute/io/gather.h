@@ -53,12 +53,4 @@ class Gather {
   size_t answered_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-// How many answered, and were not errors.
-template <class Answer>
-int CountOk(const std::vector<std::optional<absl::StatusOr<Answer>>>& answers) {
-  int count = 0;
-  for (const auto& answer : answers) count += answer.has_value() && answer->ok() ? 1 : 0;
-  return count;
-}
-
 }  // namespace hexad::compute

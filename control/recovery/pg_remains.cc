@@ -101,10 +101,6 @@ void ReleaseQuarantinedKeepers(PgRemains& pg) {
 
 }  // namespace
 
-size_t PgRemains::CountKeepers() const {
-  return keepers.size() - static_cast<size_t>(std::ranges::count(keepers, nullptr));
-}
-
 std::vector<Copy> PgRemains::CopiesOf(TimelineId timeline) const {
   const quorum::Membership& membership = health.membership;
   std::vector<Copy> copies;

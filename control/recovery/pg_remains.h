@@ -23,7 +23,6 @@ struct PgRemains {
   bool recovered_before = false;
   bool proven_before = false;  // by an unfinished plan whose keepers all survive
 
-  size_t CountKeepers() const;
   // Is every acknowledged record on the keepers? Timeline 0 asks about the segments as a whole.
   bool Proves(TimelineId timeline) const;
   bool HasWriteQuorum(TimelineId timeline) const;
