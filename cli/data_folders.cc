@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "launcher/machine/run_program.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -67,20 +68,19 @@ ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
 
 absl::Status AcceptDataFolders(const Session& session, const launcher::Launcher& launcher,
                                const std::vector<std::string>& targets) {
-  const auto nodes = NodesOf(launcher, targets);
-  if (!nodes.ok()) return nodes.status();
+  ASSIGN_OR_RETURN(const auto nodes, NodesOf(launcher, targets));
   nlohmann::ordered_json folders = nlohmann::ordered_json::array();
   ProcessNames lost;
-  for (const std::string& node : *nodes) {
+  for (const std::string& node : nodes) {
     const FolderAnswer answer = Ask(launcher, "--give-back", launcher.dir().data_folder(node));
     if (!answer.ok) lost.push_back(node);
     session.Say(absl::StrCat(node, ": ", answer.text));
     folders.push_back({{"node", node}, {"accepted", answer.ok}, {"found", answer.text}});
   }
   if (session.json) session.Print({{"folders", folders}});
-  if (nodes->empty()) session.Say("no node needs its data verified");
+  if (nodes.empty()) session.Say("no node needs its data verified");
   if (lost.empty()) {
-    if (!nodes->empty())
+    if (!nodes.empty())
       session.Say("data verified and accepted.  Next: " + process::Command({"up"}));
     return absl::OkStatus();
   }

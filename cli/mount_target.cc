@@ -10,6 +10,7 @@
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -20,9 +21,8 @@ void WarnOfUnflushedWrites(absl::string_view why) {
 
 // Afterwards a reader sees everything that was written to the volume's mount.
 absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string& volume) {
-  const auto flushed = control::FlushMount(cluster, volume);
-  if (!flushed.ok()) return flushed.status();
-  if (!flushed->skipped.empty()) WarnOfUnflushedWrites(flushed->skipped);
+  ASSIGN_OR_RETURN(const auto flushed, control::FlushMount(cluster, volume));
+  if (!flushed.skipped.empty()) WarnOfUnflushedWrites(flushed.skipped);
   return absl::OkStatus();
 }
 
@@ -33,10 +33,9 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
                                                      const std::string& when) {
   launcher::MountSpec spec;
   spec.volume = volume;
-  if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(spec.volume));
   if (when.empty()) {
-    absl::Status primary = control::CheckPrimary(launcher.cluster(), spec.volume);
-    if (!primary.ok()) return primary;
+    RETURN_IF_ERROR(control::CheckPrimary(launcher.cluster(), spec.volume));
     return spec;
   }
   if (absl::EqualsIgnoreCase(when, "now")) {
@@ -45,9 +44,8 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
     // Without a write quorum, the writer still confirms what it has acknowledged.
     if (!flushed.ok()) WarnOfUnflushedWrites(flushed.message());
   }
-  auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
-  if (!view.ok()) return view.status();
-  const auto read_point = ReadPointOf(*view, when);
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), spec.volume));
+  const auto read_point = ReadPointOf(view, when);
   if (process::ExitCodeOf(read_point.status()) == process::ExitCode::kUsage) {
     return read_point.status();
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/ask_all.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "proto/status.h"
 
 namespace hexad::control {
@@ -91,7 +92,7 @@ AdminClient::Names AdminClient::ListNames(uint64_t cluster, const std::vector<bo
 
 absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute,
                                                     process::Millis timeout) {
-  if (absl::Status runs = CheckComputeRuns(compute); !runs.ok()) return runs;
+  RETURN_IF_ERROR(CheckComputeRuns(compute));
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   v1::ComputeRole role;
@@ -128,7 +129,7 @@ template <class Answer, class Request, class Method>
 absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request,
                                         process::Millis timeout) {
   const std::string writer = Writer().id;
-  if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
+  RETURN_IF_ERROR(CheckComputeRuns(writer));
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   Answer answer;
@@ -154,10 +155,10 @@ absl::StatusOr<Lsn> AdminClient::PinReadPoint(const std::string& volume, process
   v1::PinReadPointRequest request;
   request.set_volume(volume);
   request.set_ttl_ms(static_cast<uint64_t>(ttl.count()));
-  const auto answer =
-      Ask<v1::PinReadPointAnswer>(&v1::ComputeService::Stub::PinReadPoint, request, timeout);
-  if (!answer.ok()) return answer.status();
-  return Lsn(answer->read_point());
+  ASSIGN_OR_RETURN(
+      const auto answer,
+      Ask<v1::PinReadPointAnswer>(&v1::ComputeService::Stub::PinReadPoint, request, timeout));
+  return Lsn(answer.read_point());
 }
 
 absl::StatusOr<v1::LocateAnswer> AdminClient::Locate(const v1::LocateRequest& request,
@@ -203,7 +204,7 @@ absl::Status AdminClient::SetRetention(const v1::SetRetentionRequest& request,
 absl::StatusOr<v1::ReadPagesAnswer> AdminClient::ReadPage(const v1::ReadPagesRequest& request,
                                                           process::Millis timeout) {
   const std::string writer = Writer().id;
-  if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
+  RETURN_IF_ERROR(CheckComputeRuns(writer));
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   const auto reader = computes_.at(writer)->ReadPages(&context, request);

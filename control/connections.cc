@@ -7,6 +7,7 @@
 #include "compute/engine.h"
 #include "compute/io/grpc_node_calls.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "proto/channel.h"
 #include "proto/tls/credentials.h"
 
@@ -63,9 +64,9 @@ absl::Status Connections::CheckSomeNodeRuns() const {
 
 absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngine() const {
   if (supervisor_ != nullptr) {
-    if (absl::Status idle = supervisor_->CheckNotRecovering(); !idle.ok()) return idle;
+    RETURN_IF_ERROR(supervisor_->CheckNotRecovering());
   }
-  if (absl::Status runs = CheckSomeNodeRuns(); !runs.ok()) return runs;
+  RETURN_IF_ERROR(CheckSomeNodeRuns());
   auto engine = ConnectEngineUnchecked(kConnectTimeout);
   if (!engine.ok()) return NodesUnreachable(engine.status());
   return engine;
@@ -78,7 +79,7 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngineUnch
 
 absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes(
     int64_t clock_offset_us) const {
-  if (absl::Status runs = CheckSomeNodeRuns(); !runs.ok()) return runs;
+  RETURN_IF_ERROR(CheckSomeNodeRuns());
   const auto nodes = compute::ConnectNodes(spec_->topology, kConnectTimeout);
   if (!nodes.ok()) return NodesUnreachable(nodes.status());
   return std::shared_ptr<compute::NodeCalls>(
@@ -88,11 +89,10 @@ absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes(
 absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> Connections::ToNodes(
     std::vector<topology::TopologyNode> nodes) const {
   if (!credentials_.ok()) return credentials_.status();
-  auto timer = compute::TimerThread::Start();
-  if (!timer.ok()) return timer.status();
+  ASSIGN_OR_RETURN(auto timer, compute::TimerThread::Start());
   topology::Topology subset;  // without the file, from which the other nodes would be read
   subset.nodes = std::move(nodes);
-  return std::make_shared<compute::ClusterNodes>(subset, *std::move(timer), *credentials_);
+  return std::make_shared<compute::ClusterNodes>(subset, std::move(timer), *credentials_);
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToNode(const topology::TopologyNode& node,

@@ -12,6 +12,7 @@
 #include "control/mount_client.h"
 #include "control/servers/candidates.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::control {
@@ -50,10 +51,9 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);
   const auto hung = std::ranges::find_if(mounts, &MountReport::unresponsive);
   if (const MountReport* writer = WritingMount(mounts, volume)) {
-    const auto flushed = RequestFlush(cluster, writer->caller, kFlushTimeout);
-    if (!flushed.ok()) return flushed.status();
+    ASSIGN_OR_RETURN(const auto flushed, RequestFlush(cluster, writer->caller, kFlushTimeout));
     // The one that hangs may have the newer epoch.
-    return MountFlush{Lsn(flushed->vdl()), hung == mounts.end() ? "" : NoResponseFrom(*hung)};
+    return MountFlush{Lsn(flushed.vdl()), hung == mounts.end() ? "" : NoResponseFrom(*hung)};
   }
 
   // Nodes forget their callers when they restart, and older mounts do not announce themselves.

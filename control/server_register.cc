@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "compute/io/register_client.h"
+#include "process/status_macros.h"
 #include "proto/node.pb.h"
 #include "quorum/sets/membership.h"
 
@@ -123,10 +124,10 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
 absl::StatusOr<std::map<std::string, ServerSpec>> ListServerSpecs(
     std::shared_ptr<compute::NodeCalls> nodes, Duration timeout) {
   const std::string prefix = "server/";
-  const auto values = compute::RegisterClient(std::move(nodes)).ReadAll(prefix, timeout);
-  if (!values.ok()) return values.status();
+  ASSIGN_OR_RETURN(const auto values,
+                   compute::RegisterClient(std::move(nodes)).ReadAll(prefix, timeout));
   std::map<std::string, ServerSpec> specs;
-  for (const auto& [key, value] : *values) {
+  for (const auto& [key, value] : values) {
     const auto spec = DecodeServerSpec(key, value);
     if (spec.ok()) specs[key.substr(prefix.size())] = *spec;
   }
@@ -180,24 +181,23 @@ std::set<int> ServerSpec::PublicPorts() const {
 
 absl::Status ServerRegister::Connect() {
   if (nodes_ != nullptr) return absl::OkStatus();
-  auto nodes = connections_.ConnectNodes();
-  if (!nodes.ok()) return nodes.status();
-  nodes_ = *std::move(nodes);
+  ASSIGN_OR_RETURN(auto nodes, connections_.ConnectNodes());
+  nodes_ = std::move(nodes);
   return absl::OkStatus();
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::Read() {
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   return DecodeServerSpec(key_, compute::RegisterClient(nodes_).Peek(key_, kServerReadTimeout));
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::ReadByBallot() {
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   return DecodeServerSpec(key_, compute::RegisterClient(nodes_).Decide(key_, kServerReadTimeout));
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::Write(const ServerSpec& spec) {
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   const auto replace = [&](const std::string& current) {
     const ServerSpec old = DecodeServerSpec(key_, current).value_or(ServerSpec());
     ServerSpec next = spec;
@@ -210,7 +210,7 @@ absl::StatusOr<ServerSpec> ServerRegister::Write(const ServerSpec& spec) {
 }
 
 absl::StatusOr<ServerSpec> ServerRegister::Advance(ServerSpec spec) {
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   const uint64_t expected = spec.generation++;
   const auto replace = [&](const std::string& current) -> absl::StatusOr<std::string> {
     const ServerSpec old = DecodeServerSpec(key_, current).value_or(ServerSpec());
@@ -222,7 +222,7 @@ absl::StatusOr<ServerSpec> ServerRegister::Advance(ServerSpec spec) {
 }
 
 absl::Status ServerRegister::Remove(const std::optional<ServerSpec>& expected) {
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   const auto clear = [&](const std::string& current) -> absl::StatusOr<std::string> {
     if (!expected || DecodeServerSpec(key_, current).value_or(*expected) == *expected) return "";
     return absl::AbortedError("another command changed the register " + key_);

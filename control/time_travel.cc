@@ -27,8 +27,7 @@ constexpr process::Millis kRetain{15'000};
 absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
                                                 const v1::CloneVolumeRequest& request,
                                                 Lsn at_least) {
-  auto engine = cluster.ConnectEngine();
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(auto engine, cluster.ConnectEngine());
   const auto began = std::chrono::steady_clock::now();
   compute::CloneSpec spec;
   spec.parent = request.volume();
@@ -38,36 +37,33 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
   if (request.has_target()) {
     std::visit([&](const auto& at) { spec.at = at; }, TargetOf(request.target()));
   }
-  const auto cloned = (*engine)->Clone(spec);
-  if (!cloned.ok()) return cloned.status();
+  ASSIGN_OR_RETURN(const auto cloned, engine->Clone(spec));
   v1::CloneVolumeAnswer answer;
-  answer.mutable_forked_at()->set_lsn(cloned->forked_at.lsn.value());
-  answer.mutable_forked_at()->set_time_us(cloned->forked_at.time.value());
+  answer.mutable_forked_at()->set_lsn(cloned.forked_at.lsn.value());
+  answer.mutable_forked_at()->set_time_us(cloned.forked_at.time.value());
   answer.set_clone_us(process::MicrosSince(began));
   return answer;
 }
 
 absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const std::string& volume,
                                                   const v1::Target& target) {
-  auto engine = cluster.ConnectEngine();
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(auto engine, cluster.ConnectEngine());
   ASSIGN_OR_RETURN(const int64_t offset_us, ClockOffsetUs(cluster));
   const auto began = std::chrono::steady_clock::now();
   compute::OpenOptions options;
   options.backtrack = TargetOf(target);
   options.clock_offset = Duration::Micros(offset_us);
-  const auto opened = (*engine)->Open(volume, options);
-  if (!opened.ok()) return opened.status();
+  ASSIGN_OR_RETURN(const auto opened, engine->Open(volume, options));
   v1::BacktrackAnswer answer;
-  answer.mutable_forked_at()->set_lsn((*opened)->vdl().value());
-  const compute::VolumeStatus status = (*opened)->Status();
+  answer.mutable_forked_at()->set_lsn(opened->vdl().value());
+  const compute::VolumeStatus status = opened->Status();
   const quorum::Branch* left =
       status.history.has_value() ? quorum::BranchLeftBy(*status.history, status.epoch) : nullptr;
   if (left != nullptr && !quorum::ContainsBranch(status.history->path, *left)) {
     answer.set_newest_left(left->end.at.value());
   }
   answer.set_backtrack_us(process::MicrosSince(began));
-  (*opened)->Close();
+  opened->Close();
   return answer;
 }
 
@@ -89,20 +85,17 @@ absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
   if (may_be_mounted || std::ranges::any_of(mounts, &MountReport::unresponsive)) {
     return absl::UnavailableError("its mount is starting, failing or not responding");
   }
-  auto engine = cluster.ConnectEngine();
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(auto engine, cluster.ConnectEngine());
   compute::OpenOptions options;
   options.automatic = true;  // a benchmark or a program with the library may be writing
-  const auto state = ReadReplication(**engine, volume);
-  if (!state.ok()) return state.status();
-  if (state->role == quorum::VolumeRole::kMirror || state->role == quorum::VolumeRole::kDemoted) {
-    options.claim = quorum::RoleClaim::Of(*state);
+  ASSIGN_OR_RETURN(const auto state, ReadReplication(*engine, volume));
+  if (state.role == quorum::VolumeRole::kMirror || state.role == quorum::VolumeRole::kDemoted) {
+    options.claim = quorum::RoleClaim::Of(state);
     options.automatic = false;  // a replayer that is fenced opens the mirror again
   }
-  const auto opened = (*engine)->Open(volume, options);
-  if (!opened.ok()) return opened.status();
-  absl::Status set = (*opened)->SetRetention(retention);
-  (*opened)->Close();
+  ASSIGN_OR_RETURN(const auto opened, engine->Open(volume, options));
+  absl::Status set = opened->SetRetention(retention);
+  opened->Close();
   return set;
 }
 
@@ -146,10 +139,9 @@ absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
 absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volume) {
   constexpr absl::string_view kFiles = "HEXADFS";  // files
   if (OpenInCompute(cluster, volume).ok()) return false;
-  auto view = VolumeView::Of(cluster, volume);
-  if (!view.ok()) return view.status();
-  if (view->state().vdl() == 0) return false;
-  const auto first = view->ReadPage(0, view->state().vdl());
+  ASSIGN_OR_RETURN(auto view, VolumeView::Of(cluster, volume));
+  if (view.state().vdl() == 0) return false;
+  const auto first = view.ReadPage(0, view.state().vdl());
   return first.ok() ? absl::StartsWith(first->data(), kFiles)
                     : absl::StatusOr<bool>(first.status());
 }
@@ -158,18 +150,17 @@ absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
                                         const v1::CloneVolumeRequest& request) {
   MountFlush flush;
   if (!request.has_target()) {
-    auto flushed = FlushMount(cluster, request.volume());
-    if (!flushed.ok()) return flushed.status();
-    flush = *std::move(flushed);
+    ASSIGN_OR_RETURN(auto flushed, FlushMount(cluster, request.volume()));
+    flush = std::move(flushed);
   }
   // Where nobody can tell, cloning says why.
   const bool has_files =
       flush.vdl.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
   const bool by_compute = !has_files && cluster.WriterState() == ProcessState::kUp;
-  auto answer = by_compute ? cluster.client().CloneVolume(request, kClone)
-                           : CloneHere(cluster, request, flush.vdl.value_or(Lsn()));
-  if (!answer.ok()) return answer.status();
-  CloneResult clone{*std::move(answer), has_files};
+  ASSIGN_OR_RETURN(auto answer, by_compute
+                                    ? cluster.client().CloneVolume(request, kClone)
+                                    : CloneHere(cluster, request, flush.vdl.value_or(Lsn())));
+  CloneResult clone{std::move(answer), has_files};
   if (!request.has_target() && (has_files || !flush.skipped.empty()))
     clone.flush = std::move(flush);
   return clone;

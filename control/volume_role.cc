@@ -3,6 +3,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -35,9 +36,8 @@ absl::StatusOr<quorum::ReplicationState> ReadReplication(compute::Cluster& engin
                                                          const std::string& volume) {
   auto options = compute::OpenOptions::ForInspection(Duration::Seconds(2));
   options.claim.term = 0;
-  const auto opened = engine.Open(volume, options);
-  if (!opened.ok()) return opened.status();
-  return (*opened)->Status().manifest.replication;
+  ASSIGN_OR_RETURN(const auto opened, engine.Open(volume, options));
+  return opened->Status().manifest.replication;
 }
 
 absl::Status CheckPrimary(const quorum::ReplicationState& state, const std::string& volume) {

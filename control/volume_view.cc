@@ -58,7 +58,7 @@ absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::str
     return view;
   }
   const auto options = compute::OpenOptions::ForInspection(patience);
-  if (absl::Status opened = view.OpenHere(volume, options); !opened.ok()) return opened;
+  RETURN_IF_ERROR(view.OpenHere(volume, options));
   return view;
 }
 
@@ -66,8 +66,7 @@ absl::StatusOr<Lsn> VolumeView::ConfirmNewest() {
   if (is_confirmed_) return Lsn(state_.vdl());
   compute::OpenOptions options;
   options.read_only = true;
-  if (absl::Status opened = OpenHere(std::string(state_.name()), options); !opened.ok())
-    return opened;
+  RETURN_IF_ERROR(OpenHere(std::string(state_.name()), options));
   return Lsn(state_.vdl());
 }
 
@@ -84,9 +83,8 @@ absl::StatusOr<int64_t> VolumeView::ClockOffsetUs() {
 
 absl::Status VolumeView::OpenHere(const std::string& volume, const compute::OpenOptions& options) {
   if (engine_ == nullptr) {
-    auto engine = cluster_.ConnectEngine();
-    if (!engine.ok()) return engine.status();
-    engine_ = *std::move(engine);
+    ASSIGN_OR_RETURN(auto engine, cluster_.ConnectEngine());
+    engine_ = std::move(engine);
   }
   auto opened = engine_->Open(volume, options);
   if (absl::IsNotFound(opened.status())) {
@@ -145,15 +143,13 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
     return cluster_.client().ReadPage(request, process::Millis(patience_.millis()));
   }
   ASSIGN_OR_RETURN(const Lsn at, read_point == 0 ? ConfirmNewest() : Lsn(read_point));
-  const auto pinned = volume_->PinReadPointAt(at);
-  if (!pinned.ok()) return pinned.status();
-  auto read = volume_->ReadPage(PageNo(page), at);
-  if (!read.ok()) return read.status();
+  RETURN_IF_ERROR(volume_->PinReadPointAt(at).status());
+  ASSIGN_OR_RETURN(auto read, volume_->ReadPage(PageNo(page), at));
   v1::ReadPagesAnswer answer;
   answer.set_page(page);
-  answer.set_page_lsn(read->page_lsn.value());
+  answer.set_page_lsn(read.page_lsn.value());
   answer.set_read_point(at.value());
-  answer.set_data(std::move(read->page));
+  answer.set_data(std::move(read.page));
   return answer;
 }
 

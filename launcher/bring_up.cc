@@ -27,17 +27,16 @@ absl::StatusOr<ClusterDir> OpenOrCreate(const std::string& folder, const Cluster
         {folder + " holds a cluster on hosts", "its processes cannot be started here", ""});
   }
   if (dir.ok()) {
-    if (absl::Status same = CheckSameCluster(request, dir->record()); !same.ok()) return same;
+    RETURN_IF_ERROR(CheckSameCluster(request, dir->record()));
     return dir;
   }
   if (!absl::IsNotFound(dir.status())) return dir.status();
-  auto record = PlanCluster(request);
-  if (!record.ok()) return record.status();
-  auto made = ClusterDir::Create(folder, *record, !request.topology_file);
+  ASSIGN_OR_RETURN(auto record, PlanCluster(request));
+  auto made = ClusterDir::Create(folder, record, !request.topology_file);
   if (absl::IsAlreadyExists(made.status())) return ClusterDir::Open(folder);  // another `up` did it
   if (made.ok()) {
-    options.say(absl::StrCat("new cluster in ", folder, ": ", record->nodes.size(), " nodes in ",
-                             record->Azs().size(), " AZs"));
+    options.say(absl::StrCat("new cluster in ", folder, ": ", record.nodes.size(), " nodes in ",
+                             record.Azs().size(), " AZs"));
   }
   return made;
 }
@@ -106,10 +105,9 @@ absl::Status ForgetDroppedClones(Launcher& launcher, compute::Cluster& cluster) 
 
 // A volume that nobody can tell of now, because too few nodes are up, is opened once they are.
 absl::Status PrepareVolumes(Launcher& launcher) {
-  auto cluster = ConnectToNodes(launcher.dir());
-  if (!cluster.ok()) return cluster.status();
-  const absl::Status made = EnsureVolume(launcher, **cluster, launcher.record().volume);
-  return made.ok() ? ForgetDroppedClones(launcher, **cluster) : made;
+  ASSIGN_OR_RETURN(auto cluster, ConnectToNodes(launcher.dir()));
+  const absl::Status made = EnsureVolume(launcher, *cluster, launcher.record().volume);
+  return made.ok() ? ForgetDroppedClones(launcher, *cluster) : made;
 }
 
 // A standby that is removed may be the writer: one of the computes that stay then takes over.
@@ -117,21 +115,20 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   ClusterRecord record = launcher.record();
   const size_t before = record.standbys.size();
   if (request.standbys.value_or(before) == static_cast<int>(before)) return absl::OkStatus();
-  auto standbys = PlanStandbys(record, *request.standbys);
-  if (!standbys.ok()) return standbys.status();
-  for (const ComputeRecord& standby : *standbys) {
+  ASSIGN_OR_RETURN(auto standbys, PlanStandbys(record, *request.standbys));
+  for (const ComputeRecord& standby : standbys) {
     if (!HasServer(launcher.dir(), standby.id)) continue;
     return process::WrongUsage(
         {"a standby cannot be called " + standby.id, "a server of this cluster has that name", ""});
   }
   ProcessNames removed;
-  for (size_t i = standbys->size(); i < before; ++i) {
+  for (size_t i = standbys.size(); i < before; ++i) {
     const std::string& id = record.standbys[i].id;
     removed.push_back(id);
     for (const std::string& name : SupervisorNames(launcher.dir(), id)) removed.push_back(name);
   }
-  if (absl::Status stopped = launcher.Stop(removed); !stopped.ok()) return stopped;
-  record.standbys = *std::move(standbys);
+  RETURN_IF_ERROR(launcher.Stop(removed));
+  record.standbys = std::move(standbys);
   if (!record.dynamodb.empty()) RETURN_IF_ERROR(AssignDynamodbAddresses(record));
   absl::Status done = launcher.Save(record);
   if (done.ok()) done = launcher.dir().WriteComputesFile();
@@ -154,22 +151,21 @@ absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
   const ClusterRecord& before = launcher.record();
   if (!request.replicas || *request.replicas == std::ssize(before.replicas))
     return absl::OkStatus();
-  const auto record = WithSqlReplicas(before, *request.replicas);
-  if (!record.ok()) return record.status();
-  if (record->replicas.size() > before.replicas.size()) {
-    if (absl::Status level = CheckReplicaLevel(launcher); !level.ok()) return level;
+  ASSIGN_OR_RETURN(const auto record, WithSqlReplicas(before, *request.replicas));
+  if (record.replicas.size() > before.replicas.size()) {
+    RETURN_IF_ERROR(CheckReplicaLevel(launcher));
   }
   for (const std::string& mount : MountNames(launcher.dir())) {
-    if (record->FindReplica(mount) == nullptr) continue;
+    if (record.FindReplica(mount) == nullptr) continue;
     return process::WrongUsage(
         {"a replica cannot be called " + mount, "a mounted volume has that name", ""});
   }
   ProcessNames removed;
   for (const ComputeRecord& replica : before.replicas) {
-    if (record->FindReplica(replica.id) == nullptr) removed.push_back(replica.id);
+    if (record.FindReplica(replica.id) == nullptr) removed.push_back(replica.id);
   }
   absl::Status done = launcher.Stop(removed);
-  if (done.ok()) done = launcher.Save(*record);
+  if (done.ok()) done = launcher.Save(record);
   if (done.ok())
     endpoint::QueryEndpoint(launcher.dir().folder(), kCompute);  // it rereads the record
   if (done.ok() && launcher.StateOf(kRelay) != ProcessState::kDown) done = RenewLinks(launcher);
@@ -213,7 +209,7 @@ absl::Status StartStandbys(Launcher& launcher) {
 
 absl::Status StartCompute(Launcher& launcher) {
   if (launcher.WriterState() != ProcessState::kDown) {
-    if (absl::Status relayed = launcher.EnsureRelay(); !relayed.ok()) return relayed;
+    RETURN_IF_ERROR(launcher.EnsureRelay());
     absl::Status open = AwaitVolumes(launcher, {});
     if (absl::IsCancelled(open)) return open;
     if (!open.ok()) launcher.Add(open);
@@ -229,20 +225,16 @@ absl::Status StartCompute(Launcher& launcher) {
 absl::Status StartNodes(Launcher& launcher) {
   const ProcessNames down = NodesIn(launcher, ProcessState::kDown);
   const bool formed = launcher.record().forming == Forming::kFormed;
-  absl::Status started = formed ? launcher.StartEach(down) : launcher.Start(down);
-  if (!started.ok()) return started;
+  RETURN_IF_ERROR(formed ? launcher.StartEach(down) : launcher.Start(down));
   return launcher.EnsureFormed().status();
 }
 
 absl::Status StartWhatIsDown(Launcher& launcher) {
-  if (absl::Status resumed = launcher.Resume(launcher.InState(ProcessState::kPaused));
-      !resumed.ok()) {
-    return resumed;
-  }
-  if (absl::Status settled = LeaveTakenPorts(launcher); !settled.ok()) return settled;
-  if (absl::Status started = StartNodes(launcher); !started.ok()) return started;
-  if (absl::Status started = StartCompute(launcher); !started.ok()) return started;
-  if (absl::Status started = StartStandbys(launcher); !started.ok()) return started;
+  RETURN_IF_ERROR(launcher.Resume(launcher.InState(ProcessState::kPaused)));
+  RETURN_IF_ERROR(LeaveTakenPorts(launcher));
+  RETURN_IF_ERROR(StartNodes(launcher));
+  RETURN_IF_ERROR(StartCompute(launcher));
+  RETURN_IF_ERROR(StartStandbys(launcher));
   RETURN_IF_ERROR(StartSqlReplicas(launcher));
   return StartEndpointOfComputes(launcher);
 }
@@ -255,17 +247,15 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
                                                    ? AllowedUsers::Parse(*request.allow_users)
                                                    : AllowedUsers::Load(folder));
   RETURN_IF_ERROR(CheckUsersCanBeFiltered(allowed));
-  auto dir = OpenOrCreate(folder, request, options);
-  if (!dir.ok()) return dir.status();
-  Launcher launcher(*std::move(dir), options);
-  auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
+  ASSIGN_OR_RETURN(auto dir, OpenOrCreate(folder, request, options));
+  Launcher launcher(std::move(dir), options);
+  RETURN_IF_ERROR(launcher.Lock().status());
   if (request.allow_users) RETURN_IF_ERROR(KeepAllowedUsers(launcher, allowed));
-  if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
-  if (absl::Status agrees = launcher.dir().CheckTopologyFile(); !agrees.ok()) return agrees;
-  if (absl::Status kept = KeepSettings(launcher, request); !kept.ok()) return kept;
-  if (absl::Status kept = KeepStandbys(launcher, request); !kept.ok()) return kept;
-  if (absl::Status kept = KeepReplicas(launcher, request); !kept.ok()) return kept;
+  RETURN_IF_ERROR(launcher.dir().CheckNotRecovering());
+  RETURN_IF_ERROR(launcher.dir().CheckTopologyFile());
+  RETURN_IF_ERROR(KeepSettings(launcher, request));
+  RETURN_IF_ERROR(KeepStandbys(launcher, request));
+  RETURN_IF_ERROR(KeepReplicas(launcher, request));
 
   absl::Status up = StartWhatIsDown(launcher);
   if (up.ok()) return launcher;

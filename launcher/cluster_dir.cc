@@ -16,6 +16,7 @@
 #include "launcher/record_json.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "topology/topology.h"
 
@@ -151,9 +152,8 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
     if (usable.ok()) return NoClusterIn(shown);
     if (!absl::IsAlreadyExists(usable)) return usable;  // somebody made one just now
   }
-  auto text = hexad::process::ReadFile(RecordFile(folder));
-  if (!text.ok()) return text.status();
-  auto record = DecodeRecord(*text);
+  ASSIGN_OR_RETURN(auto text, hexad::process::ReadFile(RecordFile(folder)));
+  auto record = DecodeRecord(text);
   if (!record.ok()) {
     return process::Failed(
         record.status().code(),
@@ -166,19 +166,17 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
 absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterRecord record,
                                               bool choose_ports) {
   const std::string folder = Absolute(shown);
-  if (absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
+  RETURN_IF_ERROR(CheckUsable(folder, shown));
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) return CannotMake(shown, error.message());
   // Of two that make it at once, the second finds the cluster of the first.
   ClusterDir dir(folder, shown, {});
-  const auto lock = dir.Lock();
-  if (!lock.ok()) return lock.status();
-  if (absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
+  RETURN_IF_ERROR(dir.Lock().status());
+  RETURN_IF_ERROR(CheckUsable(folder, shown));
   if (!record.on_hosts()) {
-    auto block = ClaimPortBlock(folder);
-    if (!block.ok()) return block.status();
-    ChoosePorts(*block, choose_ports, record);
+    ASSIGN_OR_RETURN(auto block, ClaimPortBlock(folder));
+    ChoosePorts(block, choose_ports, record);
   }
 
   for (const char* part : kMadeFolders) {
@@ -205,14 +203,13 @@ absl::Status ClusterDir::CheckNotRecovering() const {
 }
 
 absl::Status ClusterDir::Reload() {
-  auto now = Open(shown_);
-  if (!now.ok()) return now.status();
-  if (!IsSameCluster(now->record_, record_)) {
+  ASSIGN_OR_RETURN(auto now, Open(shown_));
+  if (!IsSameCluster(now.record_, record_)) {
     return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("the cluster in ", shown_, " was replaced meanwhile"), "",
                             "run the command again"});
   }
-  *this = *std::move(now);
+  *this = std::move(now);
   return absl::OkStatus();
 }
 
@@ -321,7 +318,7 @@ absl::StatusOr<DirLock> ClusterDir::Lock() const {
 }
 
 absl::Status ClusterDir::WipeData(const std::string& node) const {
-  if (absl::Status unused = CheckNobodyUses(data_folder(node)); !unused.ok()) return unused;
+  RETURN_IF_ERROR(CheckNobodyUses(data_folder(node)));
   std::error_code error;
   if (!fs::is_directory(data_folder(node), error)) {
     fs::remove(data_folder(node), error);
@@ -339,7 +336,7 @@ absl::Status ClusterDir::WipeData(const std::string& node) const {
 
 absl::Status ClusterDir::Wipe() {
   for (const NodeRecord& node : record_.nodes) {
-    if (absl::Status unused = CheckNobodyUses(data_folder(node.id)); !unused.ok()) return unused;
+    RETURN_IF_ERROR(CheckNobodyUses(data_folder(node.id)));
   }
   if (const std::vector<FolderProcess> at_work = ProcessesIn(folder_); !at_work.empty()) {
     const pid_t pid = at_work.front().identity.pid;

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "process/json/fields.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
 #include "process/write_file.h"
 
@@ -95,15 +96,14 @@ class LockedFile {
 
 // Keeps the newer half, at least the newest line. REQUIRES: the journal is locked.
 absl::Status DropOldLines(const std::string& file) {
-  const auto text = hexad::process::ReadFile(file);
-  if (!text.ok()) return text.status();
-  const Head head = HeadOf(text->substr(0, text->find('\n')));
-  const size_t half = head.bytes + (text->size() - head.bytes) / 2;
-  size_t kept = text->find('\n', half) + 1;
-  if (kept == 0 || kept == text->size()) kept = text->rfind('\n', text->size() - 2) + 1;
+  ASSIGN_OR_RETURN(const auto text, hexad::process::ReadFile(file));
+  const Head head = HeadOf(text.substr(0, text.find('\n')));
+  const size_t half = head.bytes + (text.size() - head.bytes) / 2;
+  size_t kept = text.find('\n', half) + 1;
+  if (kept == 0 || kept == text.size()) kept = text.rfind('\n', text.size() - 2) + 1;
   const std::string dropped =
       process::WriteJson(Head{.dropped = head.dropped + kept - head.bytes}, JournalHeadFields);
-  return process::WriteFileAtomically(file, absl::StrCat(dropped, "\n", text->substr(kept)));
+  return process::WriteFileAtomically(file, absl::StrCat(dropped, "\n", text.substr(kept)));
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "process/log_rotation.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 #include "process/write_file.h"
 
@@ -141,10 +142,7 @@ std::vector<std::string> InWords(const FaultsInForce& faults) {
 absl::Status SetLinkRules(LocalCluster& launcher, faults::LinkRules rules) {
   const std::string file = RulesFile(launcher.dir());
   rules.version = RulesIn(launcher.dir()).version + 1;
-  if (absl::Status written = process::WriteFileAtomically(file, faults::FormatRules(rules));
-      !written.ok()) {
-    return written;
-  }
+  RETURN_IF_ERROR(process::WriteFileAtomically(file, faults::FormatRules(rules)));
   const auto relay = launcher.dir().Remembered(kRelay);
   if (!relay || !Signal(*relay, SIGHUP).ok())
     return absl::OkStatus();  // it reads them at its start
@@ -187,9 +185,8 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   fs::create_directories(FaultsFolder(dir), error);
   if (name == kRelay) {
     // What was in force when an earlier relay ended is in force no more.
-    absl::Status healed = process::WriteFileAtomically(
-        RulesFile(dir), faults::FormatRules({.version = 1, .rules = {}}));
-    if (!healed.ok()) return healed;
+    RETURN_IF_ERROR(process::WriteFileAtomically(RulesFile(dir),
+                                                 faults::FormatRules({.version = 1, .rules = {}})));
     return process::WriteFileAtomically(FaultsFolder(dir) + "/links",
                                         faults::FormatLinks(LinksOf(dir.record())));
   }
@@ -199,11 +196,9 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
       const std::string relayed = dir.record().RelayAddress(name, peer.address);
       absl::StrAppend(&lines, peer.id, " ", peer.id == name ? peer.address : relayed, "\n");
     }
-    absl::Status written = process::WriteFileAtomically(ComputesFileOf(dir, name), lines);
-    if (!written.ok()) return written;
+    RETURN_IF_ERROR(process::WriteFileAtomically(ComputesFileOf(dir, name), lines));
   }
-  const auto block = FaultsOfProcess(dir, name);
-  if (!block.ok()) return block.status();
+  RETURN_IF_ERROR(FaultsOfProcess(dir, name).status());
   const auto active = dir.record().FindCompute(ActiveCandidate(dir, name));
   return process::WriteFileAtomically(
       TopologyFileOf(dir, name),

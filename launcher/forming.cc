@@ -14,6 +14,7 @@
 #include "control/upgrade.h"
 #include "launcher/launcher.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 #include "proto/node_codec.h"
 
@@ -59,7 +60,7 @@ absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
   request.set_joins(true);
   ProcessNames joined;
   for (const size_t i : IndicesOf(fresh)) {
-    if (absl::Status taken = client().Form(request, {i}, kFormTimeout); !taken.ok()) return taken;
+    RETURN_IF_ERROR(client().Form(request, {i}, kFormTimeout));
     joined.push_back(record().nodes[i].id);
     options().say(joined.back() +
                   " joined with an empty disk, and counts toward quorums once it is rebuilt");
@@ -79,7 +80,7 @@ absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
 
 absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
   // During a recovery the nodes belong to two clusters.
-  if (absl::Status idle = dir().CheckNotRecovering(); !idle.ok()) return idle;
+  RETURN_IF_ERROR(dir().CheckNotRecovering());
   const size_t count = record().nodes.size();
   const auto described =
       client().DescribeNodes(std::vector<bool>(count, true), false, kFormTimeout);
@@ -95,7 +96,7 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
       if (record().forming != Forming::kFormed) return foreign;
       // Beside the others it would make every client doubt which cluster this is.
       Add(std::move(foreign));
-      if (absl::Status stopped = Stop({node.id}); !stopped.ok()) return stopped;
+      RETURN_IF_ERROR(Stop({node.id}));
     }
     if (record().forming == Forming::kForming && described[i]->incarnation() != node.incarnation) {
       return process::Failed(
@@ -119,9 +120,9 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
   if (record().forming == Forming::kFresh) {
     next.cluster = DrawClusterId();
     next.forming = Forming::kForming;
-    if (absl::Status saved = dir().Save(next); !saved.ok()) return saved;
+    RETURN_IF_ERROR(dir().Save(next));
   }
-  if (absl::Status formed = CompleteForming(fresh); !formed.ok()) return formed;
+  RETURN_IF_ERROR(CompleteForming(fresh));
   return ProcessNames{};
 }
 

@@ -17,6 +17,7 @@
 #include "launcher/serving.h"
 #include "launcher/starter.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::launcher {
@@ -99,7 +100,7 @@ absl::Status Launcher::EnsureRelay() {
   const std::string applied = dir().folder() + "/faults/rules.applied";
   std::error_code error;
   std::filesystem::remove(applied, error);
-  if (absl::Status begun = Starter(*this, started_).StartOne(kRelay); !begun.ok()) return begun;
+  RETURN_IF_ERROR(Starter(*this, started_).StartOne(kRelay));
   absl::Status serving = process::WaitUntil(
       {"the relay to listen", kServeTimeout, process::Command({"logs", "relay"}),
        options().interrupted},
@@ -124,10 +125,10 @@ absl::Status Launcher::Start(const ProcessNames& names) {
       return process::WrongUsage(
           {"bench is started by its own command", "", process::Command({"bench", "write"})});
     }
-    if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
+    RETURN_IF_ERROR(CheckPortFree(name));
   }
   const size_t before = troubles_.size();
-  if (absl::Status started = StartEach(names); !started.ok()) return started;
+  RETURN_IF_ERROR(StartEach(names));
   if (troubles_.size() == before) return absl::OkStatus();
   absl::Status first = troubles_[before];
   troubles_.resize(before);
@@ -135,12 +136,12 @@ absl::Status Launcher::Start(const ProcessNames& names) {
 }
 
 absl::Status Launcher::StartEach(const ProcessNames& names) {
-  if (absl::Status relayed = EnsureRelay(); !relayed.ok()) return relayed;
-  if (absl::Status written = dir().EnsureTopologyFile(); !written.ok()) return written;
-  if (absl::Status written = dir().WriteComputesFile(); !written.ok()) return written;
+  RETURN_IF_ERROR(EnsureRelay());
+  RETURN_IF_ERROR(dir().EnsureTopologyFile());
+  RETURN_IF_ERROR(dir().WriteComputesFile());
   // What starts now may store what an older hexad cannot read.
   if (record().format != kRecordFormat) {
-    if (absl::Status renewed = dir().Save(record()); !renewed.ok()) return renewed;
+    RETURN_IF_ERROR(dir().Save(record()));
   }
   ProcessNames nodes;
   ProcessNames others;
@@ -216,7 +217,7 @@ absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const
 absl::Status Launcher::EndAll(const ProcessNames& names, int signal, int timeout_ms) {
   std::vector<FolderProcess> ending;
   for (const std::string& name : names) {
-    if (absl::Status off = DisableRestart(dir(), name); !off.ok()) return off;
+    RETURN_IF_ERROR(DisableRestart(dir(), name));
     if (const auto identity = Running(name); identity.ok()) ending.push_back({name, *identity});
   }
   return End(ending, signal, timeout_ms);
@@ -248,7 +249,7 @@ absl::Status Launcher::Stop(const ProcessNames& names) {
   const absl::Status polite = EndAll(names, SIGTERM, kStopTimeoutMs);
   if (absl::IsDeadlineExceeded(polite)) {
     options().say("killing the processes that did not stop in time");
-    if (absl::Status killed = EndAll(names, SIGKILL, kKillTimeoutMs); !killed.ok()) return killed;
+    RETURN_IF_ERROR(EndAll(names, SIGKILL, kKillTimeoutMs));
   }
   for (const std::string& name : running) options().say(name + " stopped");
   for (const std::string& name : names) dir().Forget(name);
@@ -276,7 +277,7 @@ absl::Status Launcher::Kill(const ProcessNames& names) {
       return identity.status();
     }
   }
-  if (absl::Status ended = EndAll(names, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
+  RETURN_IF_ERROR(EndAll(names, SIGKILL, kKillTimeoutMs));
   for (const std::string& name : names) {
     // A supervisor may already have recorded the next mount.
     if (!HasServer(dir(), name)) dir().Forget(name);
@@ -287,24 +288,22 @@ absl::Status Launcher::Kill(const ProcessNames& names) {
 
 absl::Status Launcher::Pause(const ProcessNames& names) {
   for (const std::string& name : names) {
-    const auto identity = Running(name);
-    if (!identity.ok()) return identity.status();
-    if (absl::Status sent = Signal(*identity, SIGSTOP); !sent.ok()) return sent;
+    ASSIGN_OR_RETURN(const auto identity, Running(name));
+    RETURN_IF_ERROR(Signal(identity, SIGSTOP));
     absl::Status stopped = process::WaitUntil(
         {name + " to stop", process::Millis(2'000), process::Command({"doctor"})},
         [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
     if (!stopped.ok()) return stopped;
-    options().say(absl::StrCat(name, " paused (", Pid(*identity), ")"));
+    options().say(absl::StrCat(name, " paused (", Pid(identity), ")"));
   }
   return absl::OkStatus();
 }
 
 absl::Status Launcher::Resume(const ProcessNames& names) {
   for (const std::string& name : names) {
-    const auto identity = Running(name);
-    if (!identity.ok()) return identity.status();
-    if (absl::Status sent = Signal(*identity, SIGCONT); !sent.ok()) return sent;
-    options().say(absl::StrCat(name, " resumed (", Pid(*identity), ")"));
+    ASSIGN_OR_RETURN(const auto identity, Running(name));
+    RETURN_IF_ERROR(Signal(identity, SIGCONT));
+    options().say(absl::StrCat(name, " resumed (", Pid(identity), ")"));
   }
   return absl::OkStatus();
 }
@@ -314,18 +313,18 @@ absl::Status Launcher::Restart(const ProcessNames& names) {
   for (const std::string& name : names) {
     if (StateOf(name) != ProcessState::kDown) running.push_back(name);
   }
-  if (absl::Status stopped = Stop(running); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(Stop(running));
   return Start(names);
 }
 
 absl::Status Launcher::Wipe(const ProcessNames& nodes) {
-  if (absl::Status ended = EndAll(nodes, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
+  RETURN_IF_ERROR(EndAll(nodes, SIGKILL, kKillTimeoutMs));
   for (const std::string& node : nodes) {
     dir().Forget(node);
-    if (absl::Status wiped = dir().WipeData(node); !wiped.ok()) return wiped;
+    RETURN_IF_ERROR(dir().WipeData(node));
     options().say(node + " killed, and its data deleted");
   }
-  if (absl::Status started = Start(nodes); !started.ok()) return started;
+  RETURN_IF_ERROR(Start(nodes));
   return EnsureFormed().status();
 }
 

@@ -8,13 +8,14 @@
 #include "launcher/look.h"
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/value_syntax.h"
 
 namespace hexad::launcher {
 namespace {
 
 absl::Status CheckRelayed(const Launcher& launcher) {
-  if (absl::Status takes = CheckTakesFaults(launcher.dir()); !takes.ok()) return takes;
+  RETURN_IF_ERROR(CheckTakesFaults(launcher.dir()));
   if (launcher.StateOf(kRelay) != ProcessState::kDown) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kNotFound,
@@ -165,10 +166,9 @@ void AddPace(Launcher& launcher, LinkPlan& plan) {
 absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::string& targets) {
   ProcessNames all;
   for (const std::string& one : process::SplitList(targets)) {
-    auto names = ResolveEndpoint(dir, one);
-    if (!names.ok()) return names.status();
-    for (const std::string& writer : WritersIn(dir.record(), one)) names->push_back(writer);
-    for (const std::string& name : *names) {
+    ASSIGN_OR_RETURN(auto names, ResolveEndpoint(dir, one));
+    for (const std::string& writer : WritersIn(dir.record(), one)) names.push_back(writer);
+    for (const std::string& name : names) {
       if (std::ranges::find(all, name) == all.end()) all.push_back(name);
     }
   }
@@ -208,26 +208,25 @@ Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture&
 
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
                                  process::Millis catch_up) {
-  if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
+  RETURN_IF_ERROR(CheckRelayed(launcher));
   const ClusterRecord& record = launcher.record();
-  const auto side_a = ResolveEndpoints(launcher.dir(), request.a);
-  if (!side_a.ok()) return side_a.status();
-  const auto side_b = request.b.empty() ? AllEndpointsBut(record, *side_a)
-                                        : ResolveEndpoints(launcher.dir(), request.b);
-  if (!side_b.ok()) return side_b.status();
+  ASSIGN_OR_RETURN(const auto side_a, ResolveEndpoints(launcher.dir(), request.a));
+  ASSIGN_OR_RETURN(const auto side_b, request.b.empty()
+                                          ? AllEndpointsBut(record, side_a)
+                                          : ResolveEndpoints(launcher.dir(), request.b));
   const faults::LinkRules before = FaultsOf(launcher.dir()).links;
   LinkPlan plan{.command = {"cut", request.a},
                 .fault = {.what = "cut",
                           .target = request.a,
-                          .processes = *side_a,
-                          .from = *side_b,
+                          .processes = side_a,
+                          .from = side_b,
                           .one_way = request.one_way},
                 .rules = before};
   if (!request.b.empty()) plan.command.push_back(request.b);
   if (request.one_way) plan.command.emplace_back("--one-way");
   const char* arrow = request.one_way ? " -> " : " <-> ";
-  for (const std::string& from : *side_a) {
-    for (const std::string& to : *side_b) {
+  for (const std::string& from : side_a) {
+    for (const std::string& to : side_b) {
       if (!Linked(record, from, to)) continue;
       faults::LinkRule rule = before.Of(from, to);
       rule.cut = true;
@@ -251,19 +250,18 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
 }
 
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request) {
-  if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
+  RETURN_IF_ERROR(CheckRelayed(launcher));
   if (!request.disk_us && !request.net_us && !request.jitter_us && !request.bytes_per_s) {
     return process::WrongUsage(
         {"slow what?", "",
          absl::StrCat(process::Command({"slow", request.target, "--disk", "50ms"}),
                       ", or --net 20ms, --jitter 5ms, --bandwidth 1MB/s")});
   }
-  const auto targets = ResolveEndpoints(launcher.dir(), request.target);
-  if (!targets.ok()) return targets.status();
+  ASSIGN_OR_RETURN(const auto targets, ResolveEndpoints(launcher.dir(), request.target));
   LinkPlan plan{.command = {"slow", request.target},
                 .fault = {.what = "slow",
                           .target = request.target,
-                          .processes = *targets,
+                          .processes = targets,
                           .disk_us = request.disk_us.value_or(0),
                           .net_us = request.net_us.value_or(0),
                           .jitter_us = request.jitter_us.value_or(0),
@@ -271,8 +269,7 @@ absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request
                 .rules = FaultsOf(launcher.dir()).links};
   PlanSlowLinks(launcher.record(), request, plan);
   if (request.disk_us) {
-    absl::Status planned = PlanDiskDelay(launcher.dir(), *request.disk_us, plan);
-    if (!planned.ok()) return planned;
+    RETURN_IF_ERROR(PlanDiskDelay(launcher.dir(), *request.disk_us, plan));
   }
   AddPace(launcher, plan);
   return plan;
@@ -280,15 +277,14 @@ absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request
 
 absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& what,
                                        const std::string& target, process::Millis catch_up) {
-  if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
-  const auto nodes = ResolveNodes(launcher.dir(), target);
-  if (!nodes.ok()) return nodes.status();
+  RETURN_IF_ERROR(CheckRelayed(launcher));
+  ASSIGN_OR_RETURN(const auto nodes, ResolveNodes(launcher.dir(), target));
   const bool is_full = what == kDiskFull;
   LinkPlan plan{.command = {"disk", is_full ? "full" : "fail", target},
-                .fault = {.what = what, .target = target, .processes = *nodes},
+                .fault = {.what = what, .target = target, .processes = nodes},
                 .rules = FaultsOf(launcher.dir()).links,
-                .costs = CostsOfLosing(launcher, *nodes, catch_up)};
-  for (const std::string& node : *nodes) {
+                .costs = CostsOfLosing(launcher, nodes, catch_up)};
+  for (const std::string& node : nodes) {
     DiskFault& disk = plan.disks.emplace_back(PresentFaultOf(launcher.dir(), node));
     (is_full ? disk.full : disk.failing) = true;
     plan.steps.push_back(is_full ? "fill " + node + "'s disk: every write fails with ENOSPC"
@@ -300,14 +296,13 @@ absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& wh
 
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan) {
   for (const DiskFault& disk : plan.disks) {
-    auto block = FaultsOfProcess(launcher.dir(), disk.node);
-    if (!block.ok()) return block.status();
-    (*block)->sync_delay_us = disk.sync_delay_us;
-    (*block)->disk_full = disk.full ? 1 : 0;
-    (*block)->sync_error = disk.failing ? EIO : 0;
+    ASSIGN_OR_RETURN(auto block, FaultsOfProcess(launcher.dir(), disk.node));
+    block->sync_delay_us = disk.sync_delay_us;
+    block->disk_full = disk.full ? 1 : 0;
+    block->sync_error = disk.failing ? EIO : 0;
   }
   if (plan.rules.rules != FaultsOf(launcher.dir()).links.rules) {
-    if (absl::Status set = SetLinkRules(launcher, plan.rules); !set.ok()) return set;
+    RETURN_IF_ERROR(SetLinkRules(launcher, plan.rules));
   }
   for (const std::string& step : plan.steps) launcher.options().say(step);
   return absl::OkStatus();

@@ -8,6 +8,7 @@
 #include "control/admin_client.h"
 #include "launcher/machine/private_files.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -64,7 +65,7 @@ LocalCluster::LocalCluster(ClusterDir dir, LauncherOptions options)
 absl::StatusOr<DirLock> LocalCluster::Lock() {
   auto lock = dir_.Lock();
   if (!lock.ok()) return lock.status();
-  if (absl::Status reloaded = dir_.Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir_.Reload());
   // Only a warning: a file system without modes must not prevent stopping the cluster.
   const absl::Status restricted =
       record().on_hosts() ? absl::OkStatus() : MakeClusterFilesPrivate(dir_.folder());

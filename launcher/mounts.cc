@@ -16,6 +16,7 @@
 #include "process/messages/explain.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -57,7 +58,7 @@ absl::Status CheckMountPointIsFree(const ClusterDir& dir, const std::string& fol
 absl::Status ClearMountPoint(const ClusterDir& dir, const std::string& folder) {
   for (const FailedMount& failed : FailedMountsIn(dir.folder())) {
     if (failed.folder != folder) continue;
-    if (absl::Status cleared = ClearFailedMount(failed); !cleared.ok()) return cleared;
+    RETURN_IF_ERROR(ClearFailedMount(failed));
   }
   return hexad::process::DetachFailedMounts(folder);
 }
@@ -158,7 +159,7 @@ absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string
 }
 
 absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) {
-  if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
+  RETURN_IF_ERROR(launcher.dir().CheckNotRecovering());
   const ClusterRecord& record = launcher.record();
   const ProcessNames others = AllProcesses(record);
   if (std::ranges::count(others, spec.volume) != 0 || spec.volume == kRelay) {
@@ -179,8 +180,7 @@ absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) 
                                  : process::Command({known.serves, known.name, "--stop"})});
   }
   if (!spec.hidden) {
-    absl::Status vacant = CheckMountPointIsFree(launcher.dir(), MountPointOf(spec.folder));
-    if (!vacant.ok()) return vacant;
+    RETURN_IF_ERROR(CheckMountPointIsFree(launcher.dir(), MountPointOf(spec.folder)));
   }
   if (spec.at || spec.force) return absl::OkStatus();
   const std::vector<std::string> opened = VolumesToOpen(record);
@@ -200,7 +200,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
   if (launcher.record().faults) {
-    if (absl::Status prepared = PrepareFaults(dir, name); !prepared.ok()) return prepared;
+    RETURN_IF_ERROR(PrepareFaults(dir, name));
   } else if (absl::Status written = dir.EnsureTopologyFile(); !written.ok()) {
     return written;
   }
@@ -247,18 +247,16 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
 }
 
 absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) {
-  if (absl::Status may = CheckMayMount(launcher, spec); !may.ok()) return may;
-  const auto command = MountCommand(launcher, spec);
-  if (!command.ok()) return command.status();
+  RETURN_IF_ERROR(CheckMayMount(launcher, spec));
+  ASSIGN_OR_RETURN(const auto command, MountCommand(launcher, spec));
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
   const Mount before = DescribeMount(dir, name);  // with `force` it may run, and outlive this one
   Mount mount{
       .name = name, .folder = MountPointOf(spec.folder), .process = {}, .serves = spec.serves};
-  auto identity =
-      Spawn({*command, dir.log_file(name), EnvironmentOf(launcher, name), dir.folder()});
-  if (!identity.ok()) return identity.status();
-  mount.process = *std::move(identity);
+  ASSIGN_OR_RETURN(auto identity, Spawn({command, dir.log_file(name), EnvironmentOf(launcher, name),
+                                         dir.folder()}));
+  mount.process = std::move(identity);
   if (!spec.at) mount.process.writes_to = spec.volume;
   if (absl::Status kept = dir.Remember(name, mount.process); !kept.ok()) {
     Signal(mount.process, SIGKILL).IgnoreError();  // nobody would find it again

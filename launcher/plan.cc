@@ -10,6 +10,7 @@
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -161,21 +162,20 @@ bool Costs::BreakAPromise() const {
 
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
                               process::Millis catch_up) {
-  auto names = ResolveTarget(launcher.dir(), target);
-  if (!names.ok()) return names.status();
-  for (const std::string& name : *names) {
-    if (absl::Status can = CheckActsOn(launcher, action, name); !can.ok()) return can;
+  ASSIGN_OR_RETURN(auto names, ResolveTarget(launcher.dir(), target));
+  for (const std::string& name : names) {
+    RETURN_IF_ERROR(CheckActsOn(launcher, action, name));
   }
   Plan plan{.action = action, .target = target, .processes = {}, .costs = {}, .remarks = {}};
-  AddZoneMates(launcher.dir(), plan, *names);
-  for (const std::string& name : *names) {
+  AddZoneMates(launcher.dir(), plan, names);
+  for (const std::string& name : names) {
     if (std::ranges::count(plan.Names(), name) != 0) continue;  // as in az:a,compute
     PlannedProcess process{.name = name, .pid = 0, .state = launcher.StateOf(name)};
     if (!MayActOn(action, process.state)) continue;
     if (process.state != ProcessState::kDown) process.pid = launcher.dir().Remembered(name)->pid;
     plan.processes.push_back(process);
   }
-  if (plan.processes.empty()) return NothingToDo(launcher, action, target, *names);
+  if (plan.processes.empty()) return NothingToDo(launcher, action, target, names);
   const std::set<std::string> lost = NodesLost(launcher, plan);
   const auto is_safe = [&](const control::ClusterPicture& seen) {
     if (action != Action::kWipe) return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();

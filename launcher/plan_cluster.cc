@@ -9,6 +9,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
@@ -141,19 +142,18 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
 absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   ClusterRecord record;
   record.volume = request.volume.value_or("main");
-  if (absl::Status named = CheckVolumeName(record.volume); !named.ok()) return named;
+  RETURN_IF_ERROR(CheckVolumeName(record.volume));
   if (request.topology_file) {
     if (request.nodes || request.azs) {
       return process::WrongUsage(
           {"--topology cannot be combined with --nodes or --azs", "", "omit --nodes and --azs"});
     }
-    auto from_file = FromFile(*request.topology_file);
-    if (!from_file.ok()) return from_file.status();
-    record.nodes = std::move(from_file->nodes);
+    ASSIGN_OR_RETURN(auto from_file, FromFile(*request.topology_file));
+    record.nodes = std::move(from_file.nodes);
   } else {
     const int nodes = request.nodes.value_or(kDefaultNodes);
     const int azs = request.azs.value_or(kDefaultAzs);
-    if (absl::Status possible = CheckCounts(nodes, azs); !possible.ok()) return possible;
+    RETURN_IF_ERROR(CheckCounts(nodes, azs));
     record.nodes = Even(nodes, azs).nodes;
   }
   if (const absl::Status placed = topology::CheckPlacement(record.Topology(), kCopies);
@@ -171,7 +171,7 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   }
   record.faults = request.faults;
   record.direct_log = request.direct_log.value_or(true);
-  if (absl::Status possible = CheckRelayable(record); !possible.ok()) return possible;
+  RETURN_IF_ERROR(CheckRelayable(record));
   return record;
 }
 
@@ -201,19 +201,17 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   if (request.faults) {
     ClusterRecord relayed = record;
     relayed.faults = true;
-    if (absl::Status can = CheckRelayable(relayed); !can.ok()) return can;
+    RETURN_IF_ERROR(CheckRelayable(relayed));
   }
   if (!request.topology_file) return absl::OkStatus();
   if (const auto listed = topology::LoadTopology(*request.topology_file);
       listed.ok() && record.forming == Forming::kFormed) {
     ClusterRecord remaining = record;
     std::erase_if(remaining.nodes, [](const NodeRecord& node) { return node.added != 0; });
-    const absl::Status kept = CheckKeepsMembers(*listed, *request.topology_file, remaining);
-    if (!kept.ok()) return kept;
+    RETURN_IF_ERROR(CheckKeepsMembers(*listed, *request.topology_file, remaining));
   }
-  auto wanted = PlanCluster(request);
-  if (!wanted.ok()) return wanted.status();
-  if (wanted->Topology() != record.Topology() && wanted->Topology() != founders.Topology()) {
+  ASSIGN_OR_RETURN(auto wanted, PlanCluster(request));
+  if (wanted.Topology() != record.Topology() && wanted.Topology() != founders.Topology()) {
     return differs("this cluster's nodes differ from those in " + *request.topology_file);
   }
   return absl::OkStatus();

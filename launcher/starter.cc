@@ -16,6 +16,7 @@
 #include "launcher/machine/restart_loop.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
@@ -148,12 +149,10 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
 
 absl::StatusOr<SpawnOptions> Starter::Prepare(const std::string& name) const {
   if (name != kRelay && launcher_.record().FindNode(name) == nullptr) {
-    if (absl::Status idle = launcher_.dir().CheckNotRecovering(); !idle.ok()) return idle;
+    RETURN_IF_ERROR(launcher_.dir().CheckNotRecovering());
   }
   if (launcher_.record().faults) {
-    if (absl::Status prepared = PrepareFaults(launcher_.dir(), name); !prepared.ok()) {
-      return prepared;
-    }
+    RETURN_IF_ERROR(PrepareFaults(launcher_.dir(), name));
   }
   return SpawnOptions{CommandLine(launcher_, name), launcher_.dir().log_file(name),
                       EnvironmentOf(launcher_, name), launcher_.dir().folder()};
@@ -207,13 +206,12 @@ absl::Status MakeRunnerFolder(const ClusterDir& dir) {
 
 absl::Status StartRunner(const LocalCluster& local) {
   const ClusterDir& dir = local.dir();
-  if (absl::Status idle = dir.CheckNotRecovering(); !idle.ok()) return idle;
+  RETURN_IF_ERROR(dir.CheckNotRecovering());
   if (const auto known = dir.Remembered(kRunner)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
   }
   const std::string marker = RestartMarker(dir, kRunner);
-  if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
-    return written;
+  RETURN_IF_ERROR(process::WriteFileAtomically(marker, ""));
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
       .log_file = dir.log_file(kRunner),
@@ -224,11 +222,10 @@ absl::Status StartRunner(const LocalCluster& local) {
                       "HEXAD_LOOP_CLUSTER=" + dir.folder()},
       .directory = "/"};
   // Not as our child, which an interrupted command would kill.
-  const auto spawned = SpawnTogether({shell}).front();
-  if (!spawned.ok()) return spawned.status();
+  ASSIGN_OR_RETURN(const auto spawned, SpawnTogether({shell}).front());
   const std::string logs = process::Command({"logs", kRunner, "--dir", dir.shown()});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
-    const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
+    const bool gave_up = StateOf(spawned) == ProcessState::kDown;
     const auto runner = dir.Remembered(kRunner);
     if (runner && StateOf(*runner) != ProcessState::kDown) {
       local.options().say(absl::StrCat(kRunner, " started, pid ", runner->pid));
@@ -258,15 +255,13 @@ absl::Status StartEndpoint(const LocalCluster& local, const std::string& volume)
   const auto known = dir.Remembered(kEndpoint);
   const std::string marker = RestartMarker(dir, kEndpoint);
   if (!std::filesystem::exists(marker)) {
-    if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
-      return written;
+    RETURN_IF_ERROR(process::WriteFileAtomically(marker, ""));
   }
   if (known && Signal(*known, SIGCONT).ok() && responds()) return absl::OkStatus();
-  const auto spawned = SpawnEndpoint(local);
-  if (!spawned.ok()) return spawned.status();
+  ASSIGN_OR_RETURN(const auto spawned, SpawnEndpoint(local));
   const std::string logs = process::Command({"logs", kEndpointAlias});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
-    const bool has_exited = StateOf(*spawned) == ProcessState::kDown;
+    const bool has_exited = StateOf(spawned) == ProcessState::kDown;
     if (responds()) return true;
     if (!has_exited) return false;
     return process::Failed(absl::StatusCode::kAborted, {"the endpoint exited during startup",

@@ -103,17 +103,16 @@ absl::Status RecordPortOwner(const ClusterDir& dir) {
 }
 
 absl::Status MoveToAnotherBlock(Launcher& launcher, PortOwners& record) {
-  const auto block = ClaimPortBlock(launcher.dir().folder());
-  if (!block.ok()) return block.status();
+  ASSIGN_OR_RETURN(const auto block, ClaimPortBlock(launcher.dir().folder()));
   for (const Door& door : DoorsOf(record)) {
     const auto port = ChosenPort(*door.address, record.port_block);
-    if (port) *door.address = AtPort(*port - record.port_block + *block);
+    if (port) *door.address = AtPort(*port - record.port_block + block);
   }
   launcher.options().say(
       absl::StrCat("ports ", record.port_block, " to ", record.port_block + kPortsPerBlock - 1,
-                   " belong to another cluster: this one has ", *block, " to ",
-                   *block + kPortsPerBlock - 1, " from now on, SQL at ", record.compute_sql));
-  record.port_block = *block;
+                   " belong to another cluster: this one has ", block, " to ",
+                   block + kPortsPerBlock - 1, " from now on, SQL at ", record.compute_sql));
+  record.port_block = block;
   return absl::OkStatus();
 }
 
@@ -151,16 +150,15 @@ absl::Status SaveServerPorts(const ClusterDir& dir, PortOwners& record) {
     if (const auto entry = record.servers.extract(old.volume)) old.address = entry.mapped();
   }
   for (const auto& [volume, address] : record.servers) {
-    auto server = LoadServer(dir, volume);
-    if (!server.ok()) return server.status();
-    const control::ServerSpec before = server->spec;
-    server->spec.port = ParseAddress(address)->port;
+    ASSIGN_OR_RETURN(auto server, LoadServer(dir, volume));
+    const control::ServerSpec before = server.spec;
+    server.spec.port = ParseAddress(address)->port;
     if (const auto reader = record.readers.find(volume); reader != record.readers.end()) {
-      server->spec.endpoint.reader_port = ParseAddress(reader->second)->port;
+      server.spec.endpoint.reader_port = ParseAddress(reader->second)->port;
     }
-    if (server->spec == before) continue;
-    ++server->spec.generation;
-    if (absl::Status saved = SaveServer(dir, *server); !saved.ok()) return saved;
+    if (server.spec == before) continue;
+    ++server.spec.generation;
+    RETURN_IF_ERROR(SaveServer(dir, server));
   }
   return absl::OkStatus();
 }
@@ -186,10 +184,10 @@ absl::Status LeaveTakenPorts(Launcher& launcher) {
   ClaimPortsForOriginal(launcher.dir());
   const bool kept = KeepPortBlock(record.port_block, launcher.dir().folder());
   if (!kept && all_down) {
-    if (absl::Status moved = MoveToAnotherBlock(launcher, record); !moved.ok()) return moved;
+    RETURN_IF_ERROR(MoveToAnotherBlock(launcher, record));
   }
   MoveSinglePorts(launcher, all_down, record);
-  if (absl::Status saved = SaveServerPorts(launcher.dir(), record); !saved.ok()) return saved;
+  RETURN_IF_ERROR(SaveServerPorts(launcher.dir(), record));
   if (EncodeRecord(record) != EncodeRecord(launcher.record())) {
     RETURN_IF_ERROR(launcher.Save(record));
     if (launcher.StateOf(kRelay) == ProcessState::kUp) RETURN_IF_ERROR(RenewLinks(launcher));

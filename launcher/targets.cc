@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "launcher/machine/runner_name.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/value_syntax.h"
 
 namespace hexad::launcher {
@@ -65,9 +66,8 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
                                                        const std::string& text) {
   ProcessNames all;
   for (const std::string& target : process::SplitList(text)) {
-    const auto names = ResolveOne(dir, target);
-    if (!names.ok()) return names.status();
-    for (const std::string& name : *names) {
+    ASSIGN_OR_RETURN(const auto names, ResolveOne(dir, target));
+    for (const std::string& name : names) {
       if (std::ranges::count(all, name) == 0) all.push_back(name);
     }
   }

@@ -10,6 +10,7 @@
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -26,8 +27,7 @@ bool IsServerPaused(const Launcher& launcher, const std::string& volume,
 
 // The compute opens what the folder remembers.
 absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists) {
-  auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher.Lock().status());
   ClusterRecord record = launcher.record();
   std::erase(record.clones, clone);
   if (exists) record.clones.push_back(clone);
@@ -79,7 +79,7 @@ absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
   auto clone = control::CloneVolume(launcher.cluster(), request);
   if (!clone.ok()) return clone.status();
   if (!clone->holds_files) {
-    if (absl::Status saved = Remember(launcher, request.name(), true); !saved.ok()) return saved;
+    RETURN_IF_ERROR(Remember(launcher, request.name(), true));
   }
   return clone;
 }

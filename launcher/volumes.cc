@@ -9,6 +9,7 @@
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 
@@ -33,9 +34,8 @@ absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
                                                    const std::string& volume) {
   if (launcher.record().on_hosts())
     return control::ServerRegister(launcher.cluster(), volume).Read();
-  const auto server = LoadServer(launcher.dir(), volume);
-  if (!server.ok()) return server.status();
-  return server->spec;
+  ASSIGN_OR_RETURN(const auto server, LoadServer(launcher.dir(), volume));
+  return server.spec;
 }
 
 absl::StatusOr<std::optional<control::ShardSpec>> FindGroup(const Launcher& launcher,
@@ -88,7 +88,7 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
   absl::Status found = cluster.Find(name).status();
   if (found.ok()) return found;
   if (!absl::IsNotFound(found)) return CannotFindVolume(name, found);
-  if (absl::Status free = CheckIsNoGroup(launcher, name); !free.ok()) return free;
+  RETURN_IF_ERROR(CheckIsNoGroup(launcher, name));
   const absl::Status created = cluster.Create(name, WithDefaultQuorum(launcher.record(), options));
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();
   if (!created.ok()) {

@@ -11,6 +11,7 @@
 #include "compute/place_text.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -18,9 +19,8 @@ namespace {
 absl::StatusOr<NamedArchive> FindArchiveOfVolume(const Session& session,
                                                  const BackupOptions& options) {
   const backup::ArchiveLocation& typed = options.location;
-  const auto running = FindRunningBackup(session, typed.url);
-  if (!running.ok()) return running.status();
-  const control::BackupSpec& spec = *running->job.backup();
+  ASSIGN_OR_RETURN(const auto running, FindRunningBackup(session, typed.url));
+  const control::BackupSpec& spec = *running.job.backup();
   NamedArchive archive{spec.location, backup::Series{typed.url, spec.series}, spec.keep};
   if (!typed.key_file.empty()) archive.location.key_file = typed.key_file;
   if (!typed.endpoint.empty()) archive.location.endpoint = typed.endpoint;
@@ -68,12 +68,12 @@ absl::StatusOr<NamedArchive> ResolveArchive(const backup::ArchiveLocation& typed
 absl::StatusOr<OpenedArchive> ReadArchive(const NamedArchive& named, const BackupOptions& options,
                                           Listed how) {
   if (!options.volume.empty()) {
-    if (absl::Status valid = launcher::CheckVolumeName(options.volume); !valid.ok()) return valid;
+    RETURN_IF_ERROR(launcher::CheckVolumeName(options.volume));
   }
   auto store = backup::OpenArchive(named.location);
   if (!store.ok()) return ArchiveError("cannot open " + named.location.url, store.status());
   OpenedArchive archive{named, *std::move(store), {}};
-  if (absl::Status listed = ListSeriesOf(archive, options, how); !listed.ok()) return listed;
+  RETURN_IF_ERROR(ListSeriesOf(archive, options, how));
   return archive;
 }
 

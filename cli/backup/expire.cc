@@ -11,6 +11,7 @@
 #include "cli/past.h"
 #include "cli/report.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
@@ -38,24 +39,21 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
     return process::Refused(
         {"cannot check that no backup writes " + SeriesText(series), cause.what, cause.next});
   }
-  const auto jobs = BackupsWritingTo(*cluster, archive.location.url);
-  if (!jobs.ok()) return jobs.status();
+  ASSIGN_OR_RETURN(const auto jobs, BackupsWritingTo(*cluster, archive.location.url));
   const auto writes = [&](const control::JobSpec& job) {
     return job.backup()->series == series.id;
   };
-  if (std::ranges::none_of(*jobs, writes)) return absl::OkStatus();
+  if (std::ranges::none_of(jobs, writes)) return absl::OkStatus();
   return process::Refused({"cannot delete " + SeriesText(series), "its backup is running",
                            process::Command({"backup", "stop", series.volume})});
 }
 
 absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
   options.series = options.delete_series;
-  const auto archive = ReadArchive(session, options, Listed::kQuickly);
-  if (!archive.ok()) return archive.status();
-  const ListedSeries& doomed = archive->series.front();
-  const backup::SeriesReader reader = archive->Reader(doomed);
-  if (absl::Status idle = CheckSeriesStopped(session, *archive, doomed.series); !idle.ok())
-    return idle;
+  ASSIGN_OR_RETURN(const auto archive, ReadArchive(session, options, Listed::kQuickly));
+  const ListedSeries& doomed = archive.series.front();
+  const backup::SeriesReader reader = archive.Reader(doomed);
+  RETURN_IF_ERROR(CheckSeriesStopped(session, archive, doomed.series));
   if (!options.force && !options.dry_run) {
     return process::Refused(
         {absl::StrCat("this would delete ", SeriesText(doomed.series), " with its ",
@@ -131,8 +129,7 @@ class OlderThan {
       Keep(one, "it does not record whether its backup still runs");
       return absl::OkStatus();
     }
-    absl::Status stopped = CheckSeriesStopped(session_, archive_, one.series);
-    if (!stopped.ok()) return stopped;
+    RETURN_IF_ERROR(CheckSeriesStopped(session_, archive_, one.series));
     const auto counts = backup::DeleteSeries(archive_.Reader(one), dry_run_);
     if (!counts.ok())
       return ArchiveError("cannot delete " + SeriesText(one.series), counts.status());
@@ -141,9 +138,8 @@ class OlderThan {
   }
 
   absl::Status DeleteSnapshot(const ListedSeries& one, const backup::SnapshotName& snapshot) {
-    absl::Status status =
-        dry_run_ ? absl::OkStatus() : backup::ForgetSnapshot(archive_.Reader(one), snapshot.name);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(dry_run_ ? absl::OkStatus()
+                             : backup::ForgetSnapshot(archive_.Reader(one), snapshot.name));
     session_.Say(absl::StrCat(SeriesText(one.series), dry_run_ ? ": would remove" : ": removed",
                               " snapshot ", snapshot.name));
     snapshots_.push_back(
@@ -161,8 +157,7 @@ class OlderThan {
 };
 
 absl::Status RunDeleteOlder(const Session& session, const BackupOptions& options) {
-  const auto age = ParseKeep(options.older_than, "--older-than");
-  if (!age.ok()) return age.status();
+  ASSIGN_OR_RETURN(const auto age, ParseKeep(options.older_than, "--older-than"));
   if (!options.force && !options.dry_run) {
     return process::Refused(
         {"this would delete the snapshots and stopped series that are older than " +
@@ -170,11 +165,10 @@ absl::Status RunDeleteOlder(const Session& session, const BackupOptions& options
          "see which with --dry-run, and make sure that no other cluster still writes them",
          SameCommandWith(session, {"--force"})});
   }
-  const auto archive = ReadArchive(session, options, Listed::kFully);
-  if (!archive.ok()) return archive.status();
-  OlderThan run(session, *archive, CommitTime(NowMicros() - age->micros()), options.dry_run);
-  for (const ListedSeries& one : archive->series) {
-    if (absl::Status status = run.Delete(one); !status.ok()) return status;
+  ASSIGN_OR_RETURN(const auto archive, ReadArchive(session, options, Listed::kFully));
+  OlderThan run(session, archive, CommitTime(NowMicros() - age.micros()), options.dry_run);
+  for (const ListedSeries& one : archive.series) {
+    RETURN_IF_ERROR(run.Delete(one));
   }
   if (!run.has_found_any()) {
     session.Say("no snapshot or stopped series is older than " + options.older_than);
@@ -198,35 +192,34 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
     return process::WrongUsage(
         {"--delete-series cannot be combined with --keep or --series", "", ""});
   }
-  const auto typed_keep = options.keep.empty() ? Duration() : ParseKeep(options.keep);
-  if (!typed_keep.ok()) return typed_keep.status();
-  auto archive = ReadArchive(session, options, Listed::kQuickly);
-  if (!archive.ok()) return archive.status();
+  ASSIGN_OR_RETURN(const auto typed_keep,
+                   options.keep.empty() ? Duration() : ParseKeep(options.keep));
+  ASSIGN_OR_RETURN(auto archive, ReadArchive(session, options, Listed::kQuickly));
   if (options.keep.empty()) {
-    std::erase_if(archive->series,
-                  [&](const ListedSeries& one) { return one.series != archive->running; });
-    if (archive->series.empty()) {
+    std::erase_if(archive.series,
+                  [&](const ListedSeries& one) { return one.series != archive.running; });
+    if (archive.series.empty()) {
       return process::WrongUsage({"--keep is required",
                                   "only a running backup has a window of its own",
                                   SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
     }
   }
-  if (archive->series.size() > 1 && !options.force && !options.dry_run) {
+  if (archive.series.size() > 1 && !options.force && !options.dry_run) {
     return process::Refused(
-        {absl::StrCat("this would trim ", archive->series.size(), " series to ", options.keep),
+        {absl::StrCat("this would trim ", archive.series.size(), " series to ", options.keep),
          "their backups may keep more",
          "choose one with --series, or trim all: " + SameCommandWith(session, {"--force"})});
   }
-  const Duration keep = options.keep.empty() ? archive->keep : *typed_keep;
+  const Duration keep = options.keep.empty() ? archive.keep : typed_keep;
   auto results = nlohmann::ordered_json::array();
-  for (const ListedSeries& one : archive->series) {
+  for (const ListedSeries& one : archive.series) {
     backup::DeletionDelay at_once{Duration()};
-    const auto counts = backup::Expire(archive->Reader(one), keep, at_once, {}, options.dry_run);
+    const auto counts = backup::Expire(archive.Reader(one), keep, at_once, {}, options.dry_run);
     if (!counts.ok())
       return ArchiveError("cannot expire " + SeriesText(one.series), counts.status());
     results.push_back(ReportExpiry(session, one.series, *counts, options.dry_run));
   }
-  if (archive->series.empty()) session.Say(archive->location.url + " holds no backup");
+  if (archive.series.empty()) session.Say(archive.location.url + " holds no backup");
   if (session.json) session.Print({{"dry_run", options.dry_run}, {"series", std::move(results)}});
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "compute/place_text.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -99,20 +100,18 @@ void PrintListedSeries(const ListedSeries& one) {
 }  // namespace
 
 absl::Status RunBackupList(const Session& session, const BackupOptions& options) {
-  const auto archive = ReadArchive(session, options, Listed::kIntact);
-  if (!archive.ok()) return archive.status();
+  ASSIGN_OR_RETURN(const auto archive, ReadArchive(session, options, Listed::kIntact));
   auto all = nlohmann::ordered_json::array();
-  for (const ListedSeries& one : archive->series) {
-    const auto age = SafeAgeOf(*archive, one);
-    if (!age.ok()) return age.status();
+  for (const ListedSeries& one : archive.series) {
+    ASSIGN_OR_RETURN(const auto age, SafeAgeOf(archive, one));
     all.push_back(ListedSeriesJson(one));
-    all.back()["is_refreshed"] = !age->empty();
+    all.back()["is_refreshed"] = !age.empty();
     if (!session.json) PrintListedSeries(one);
-    if (age->empty()) continue;
-    session.Say("  refreshed: while its backup runs, a lifecycle rule may delete at " + *age);
+    if (age.empty()) continue;
+    session.Say("  refreshed: while its backup runs, a lifecycle rule may delete at " + age);
   }
-  if (session.json) session.Print({{"url", archive->location.url}, {"series", std::move(all)}});
-  if (archive->series.empty()) session.Say(absl::StrCat(archive->location.url, " holds no backup"));
+  if (session.json) session.Print({{"url", archive.location.url}, {"series", std::move(all)}});
+  if (archive.series.empty()) session.Say(absl::StrCat(archive.location.url, " holds no backup"));
   return absl::OkStatus();
 }
 

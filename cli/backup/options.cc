@@ -3,6 +3,7 @@
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "cli/target.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -20,10 +21,10 @@ backup::ArchiveLocation BackupOptions::TypedLocation() const {
 
 absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std::string& text,
                                              Duration least, Duration most) {
-  const auto parsed = ParseDurationOption(flag, text, absl::Nanoseconds(least.nanos()),
-                                          absl::Nanoseconds(most.nanos()));
-  if (!parsed.ok()) return parsed.status();
-  return Duration::Nanos(absl::ToInt64Nanoseconds(*parsed));
+  ASSIGN_OR_RETURN(const auto parsed,
+                   ParseDurationOption(flag, text, absl::Nanoseconds(least.nanos()),
+                                       absl::Nanoseconds(most.nanos())));
+  return Duration::Nanos(absl::ToInt64Nanoseconds(parsed));
 }
 
 absl::StatusOr<Duration> ParseKeep(const std::string& text, const std::string& flag) {

@@ -8,6 +8,7 @@
 #include "cli/backup/running_backup.h"
 #include "cli/report.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -55,29 +56,26 @@ absl::Status AwaitRekeyedBackups(const Session& session, const launcher::JobClus
 }  // namespace
 
 absl::Status RunBackupRekey(const Session& session, const BackupOptions& options) {
-  const auto archive = FindArchive(session, options);
-  if (!archive.ok()) return archive.status();
-  const std::string& url = archive->location.url;
-  backup::ArchiveLocation typed = archive->location;
+  ASSIGN_OR_RETURN(const auto archive, FindArchive(session, options));
+  const std::string& url = archive.location.url;
+  backup::ArchiveLocation typed = archive.location;
   typed.key_file = options.new_key_file;
-  const auto rekeyed = ResolveArchive(typed);
-  if (!rekeyed.ok()) return rekeyed.status();
-  const std::string& key_file = rekeyed->location.key_file;
+  ASSIGN_OR_RETURN(const auto rekeyed, ResolveArchive(typed));
+  const std::string& key_file = rekeyed.location.key_file;
   const auto cluster = OpenBackupCluster(session);  // there may be none
   if (cluster.ok()) {
-    if (absl::Status outside = CheckOutsideCluster(*cluster, key_file); !outside.ok())
-      return outside;
+    RETURN_IF_ERROR(CheckOutsideCluster(*cluster, key_file));
   }
   const InterruptMessage message("interrupted; keep both key files, and repeat the command");
-  const auto done = backup::RekeyArchive(archive->location, key_file);
+  const auto done = backup::RekeyArchive(archive.location, key_file);
   if (!done.ok()) return ArchiveError("cannot replace the key of " + url, done.status());
   SayKeepTheKey(session, key_file, done->created_key_file);
-  session.Say(absl::StrCat(archive->location.key_file, " no longer opens ", url));
+  session.Say(absl::StrCat(archive.location.key_file, " no longer opens ", url));
   session.Say(absl::StrCat(
       cluster.ok() ? "Any other cluster" : "Any cluster", " that backs up to it needs: ",
       process::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
   if (!cluster.ok()) return absl::OkStatus();
-  const auto jobs = GiveBackupsTheKey(*cluster, *archive, key_file);
+  const auto jobs = GiveBackupsTheKey(*cluster, archive, key_file);
   if (jobs.ok()) return AwaitRekeyedBackups(session, *cluster, *jobs);
   return process::Failed(jobs.status().code(),
                          {"the key was replaced, but a running backup still has the old one",

@@ -48,9 +48,7 @@ absl::StatusOr<RestorePoint> PlanRestore(const launcher::JobCluster* cluster,
   const bool may_be_short = point.ok() && std::holds_alternative<backup::Newest>(target) &&
                             FindUnrestorableLog(archive, point->time).has_value();
   if (point.ok() && !may_be_short) return point;
-  if (absl::Status listed = ListSeriesOf(archive, options, Listed::kFully); !listed.ok()) {
-    return listed;
-  }
+  RETURN_IF_ERROR(ListSeriesOf(archive, options, Listed::kFully));
   NoteRunningBackup(cluster, archive);
   return FindRestorePoint(archive, target, options);
 }
@@ -122,10 +120,9 @@ class RestoreCommandRun {
       std::cerr << "warning: " << damage.message() << "; restoring from other objects\n";
     };
     restore.before_open = [&](const backup::Restored& restored) {
-      const auto volume = follow::Inspect(site, name_);
-      if (!volume.ok()) return volume.status();
+      ASSIGN_OR_RETURN(const auto volume, follow::Inspect(site, name_));
       absl::Status noted = cluster.registers().NoteRestored(
-          name_, {volume->timeline, point.series->series.id, restored.position.timeline});
+          name_, {volume.timeline, point.series->series.id, restored.position.timeline});
       return noted.ok() ? AddServer(restored) : noted;
     };
     const InterruptMessage message("interrupted. " + Unfinished());
@@ -157,11 +154,11 @@ class RestoreCommandRun {
     const auto server = control::DecodeSettings(restored.settings);
     if (!server.ok() || !server->has_value()) return server.status();
     ASSIGN_OR_RETURN(const auto init_sql, control::DecodeInitSql(restored.settings));
-    auto warnings = launcher::RegisterRestoredServer(launcher_, name_, **server, init_sql);
-    if (!warnings.ok()) return warnings.status();
+    ASSIGN_OR_RETURN(auto warnings,
+                     launcher::RegisterRestoredServer(launcher_, name_, **server, init_sql));
     engine_ = (*server)->engine;
     original_port_ = (*server)->port;
-    warnings_ = *std::move(warnings);
+    warnings_ = std::move(warnings);
     return absl::OkStatus();
   }
 
@@ -257,19 +254,14 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
                              "a volume of that name could not be mounted or served",
                              RestoreCommand(renamed, options.at, options.series)});
   }
-  if (absl::Status free = launcher::CheckIsNoGroup(*launcher, name); !free.ok()) return free;
-  const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  auto archive = ReadArchive(*named, options, Listed::kQuickly);
-  if (!archive.ok()) return archive.status();
-  const auto point = PlanRestore(&*cluster, *archive, *target, options);
-  if (!point.ok()) return point.status();
-  PrintPlan(session, *point, /*dry_run=*/false);
+  RETURN_IF_ERROR(launcher::CheckIsNoGroup(*launcher, name));
+  ASSIGN_OR_RETURN(const auto cluster, OpenBackupCluster(session));
+  ASSIGN_OR_RETURN(auto archive, ReadArchive(*named, options, Listed::kQuickly));
+  ASSIGN_OR_RETURN(const auto point, PlanRestore(&cluster, archive, *target, options));
+  PrintPlan(session, point, /*dry_run=*/false);
   RETURN_IF_ERROR(launcher::PrepareName(*launcher, name));
-  const auto site = cluster->ConnectSite({});
-  if (!site.ok()) return site.status();
-  return RestoreCommandRun(session, options, *launcher, name)
-      .Run(*cluster, **site, *archive, *point);
+  ASSIGN_OR_RETURN(const auto site, cluster.ConnectSite({}));
+  return RestoreCommandRun(session, options, *launcher, name).Run(cluster, *site, archive, point);
 }
 
 }  // namespace hexad::cli

@@ -11,6 +11,7 @@
 #include "cli/past.h"
 #include "compute/place_text.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "quorum/sets/membership.h"
 
 namespace hexad::cli {
@@ -79,9 +80,8 @@ absl::Status ExplainNoState(const OpenedArchive& archive, const backup::Target& 
 // The timeline of `newest`, and those from which it was restored, directly or not.
 absl::StatusOr<std::set<TimelineId>> LineageOf(const OpenedArchive& archive,
                                                const ListedSeries& newest) {
-  const auto own = TimelineOf(archive, newest);
-  if (!own.ok()) return own.status();
-  std::set<TimelineId> lineage = {*own};
+  ASSIGN_OR_RETURN(const auto own, TimelineOf(archive, newest));
+  std::set<TimelineId> lineage = {own};
   for (size_t known = 0; std::exchange(known, lineage.size()) != lineage.size();) {
     for (const ListedSeries& one : archive.series) {
       if (!one.info.has_value() || !lineage.contains(one.info->timeline)) continue;
@@ -98,18 +98,16 @@ absl::Status DropPredecessors(const OpenedArchive& archive, std::vector<RestoreP
     return std::pair(point.series->catalog.Ranges().front().from, point.series->series.id);
   };
   const RestorePoint newest = std::ranges::max(points, {}, start_of);
-  const auto lineage = LineageOf(archive, *newest.series);
-  if (!lineage.ok()) return lineage.status();
+  ASSIGN_OR_RETURN(const auto lineage, LineageOf(archive, *newest.series));
   std::vector<RestorePoint> kept;
   for (const RestorePoint& point : points) {
-    const auto timeline = TimelineOf(archive, *point.series);
-    if (!timeline.ok()) return timeline.status();
+    ASSIGN_OR_RETURN(const auto timeline, TimelineOf(archive, *point.series));
     const backup::Catalog& catalog = point.series->catalog;
     // An idle backup that outlived the newest one's start is production, and that one a copy.
     const bool has_ended =
         catalog.Ranges().back().to <= start_of(newest).first &&
         catalog.idle_until() <= newest.series->catalog.images().front().id.started();
-    if (point.series == newest.series || !has_ended || !lineage->contains(*timeline)) {
+    if (point.series == newest.series || !has_ended || !lineage.contains(timeline)) {
       kept.push_back(point);
     }
   }
@@ -141,18 +139,16 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
 absl::Status AddEarlierHistories(OpenedArchive& archive, CommitTime time,
                                  std::vector<RestorePoint>& points) {
   const ListedSeries& chosen = *points.front().series;
-  const auto lineage = LineageOf(archive, chosen);
-  if (!lineage.ok()) return lineage.status();
+  ASSIGN_OR_RETURN(const auto lineage, LineageOf(archive, chosen));
   for (ListedSeries& other : archive.series) {
     const std::vector<backup::LogName>& log = other.catalog.log();
     const std::vector<backup::Range> ranges = other.catalog.Ranges();
     // Without an image or its info, nothing says whose history it is.
     if (&other == &chosen || log.empty() || (ranges.empty() && !other.info.has_value())) continue;
     if ((ranges.empty() ? log.front().to : ranges.front().from) > time) continue;
-    const auto theirs = LineageOf(archive, other);
-    if (!theirs.ok()) return theirs.status();
-    const auto is_shared = [&](TimelineId timeline) { return lineage->contains(timeline); };
-    if (std::ranges::none_of(*theirs, is_shared)) points.push_back({&other, Lsn()});
+    ASSIGN_OR_RETURN(const auto theirs, LineageOf(archive, other));
+    const auto is_shared = [&](TimelineId timeline) { return lineage.contains(timeline); };
+    if (std::ranges::none_of(theirs, is_shared)) points.push_back({&other, Lsn()});
   }
   return absl::OkStatus();
 }
@@ -182,13 +178,11 @@ absl::Status CheckTimeIsUnique(const OpenedArchive& archive, const RestorePoint&
 absl::StatusOr<std::optional<RestorePoint>> FindPoint(const backup::SeriesReader& reader,
                                                       ListedSeries& one,
                                                       const backup::Target& target) {
-  const auto state = backup::FindState(reader, one.catalog, target);
-  if (!state.ok()) return state.status();
-  const std::optional<Lsn>& lsn = *state;
+  ASSIGN_OR_RETURN(const auto state, backup::FindState(reader, one.catalog, target));
+  const std::optional<Lsn>& lsn = state;
   if (!lsn.has_value()) return std::nullopt;
-  const auto time = reader.TimeOf(one.catalog, *lsn);
-  if (!time.ok()) return time.status();
-  return RestorePoint{&one, *lsn, *time};
+  ASSIGN_OR_RETURN(const auto time, reader.TimeOf(one.catalog, *lsn));
+  return RestorePoint{&one, *lsn, time};
 }
 
 // Another log object may overlap a damaged one.
@@ -258,9 +252,8 @@ absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const back
                                               const BackupOptions& options) {
   std::vector<RestorePoint> points;
   for (ListedSeries& one : archive.series) {
-    const auto point = FindPointAroundDamage(archive, one, target, options);
-    if (!point.ok()) return point.status();
-    if (const std::optional<RestorePoint>& found = *point) points.push_back(*found);
+    ASSIGN_OR_RETURN(const auto point, FindPointAroundDamage(archive, one, target, options));
+    if (const std::optional<RestorePoint>& found = point) points.push_back(*found);
   }
   if (points.empty()) return ExplainNoState(archive, target, options);
   const auto* time = std::get_if<CommitTime>(&target);

@@ -12,6 +12,7 @@
 #include "launcher/jobs/host_files.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 
@@ -20,11 +21,10 @@ absl::StatusOr<launcher::JobCluster> OpenBackupCluster(const Session& session) {
 }
 
 absl::StatusOr<RunningBackup> FindRunningBackup(const Session& session, const std::string& volume) {
-  if (absl::Status valid = launcher::CheckVolumeName(volume); !valid.ok()) return valid;
-  const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  const auto job = cluster->Read({control::JobKind::kBackup, volume});
-  if (job.ok()) return RunningBackup{*cluster, *job};
+  RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
+  ASSIGN_OR_RETURN(const auto cluster, OpenBackupCluster(session));
+  const auto job = cluster.Read({control::JobKind::kBackup, volume});
+  if (job.ok()) return RunningBackup{cluster, *job};
   if (!absl::IsNotFound(job.status())) return job.status();
   return process::Failed(absl::StatusCode::kNotFound,
                          {absl::StrCat("volume ", volume, " has no running backup"), "",
@@ -33,10 +33,9 @@ absl::StatusOr<RunningBackup> FindRunningBackup(const Session& session, const st
 
 absl::StatusOr<std::vector<control::JobSpec>> BackupsWritingTo(const launcher::JobCluster& cluster,
                                                                const std::string& url) {
-  const auto all = cluster.registers().List();
-  if (!all.ok()) return all.status();
+  ASSIGN_OR_RETURN(const auto all, cluster.registers().List());
   std::vector<control::JobSpec> jobs;
-  for (const control::JobStatus& job : *all) {
+  for (const control::JobStatus& job : all) {
     const control::BackupSpec* spec = job.spec.ok() ? job.spec->backup() : nullptr;
     if (spec != nullptr && spec->location.url == url && cluster.CheckOwn(*job.spec).ok()) {
       jobs.push_back(*job.spec);

@@ -12,6 +12,7 @@
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
@@ -32,12 +33,11 @@ absl::Status CheckSnapshotName(const std::string& name) {
 absl::StatusOr<Lsn> FlushForSnapshot(const RunningBackup& running) {
   const control::Cluster& cluster = running.cluster.cluster();
   const std::string& volume = running.job.volume;
-  const auto flush = control::FlushMount(cluster, volume);
-  if (!flush.ok()) return flush.status();
-  if (!flush->skipped.empty()) {
-    std::cerr << "warning: the snapshot may lack unsynced writes: " << flush->skipped << "\n";
+  ASSIGN_OR_RETURN(const auto flush, control::FlushMount(cluster, volume));
+  if (!flush.skipped.empty()) {
+    std::cerr << "warning: the snapshot may lack unsynced writes: " << flush.skipped << "\n";
   }
-  if (flush->vdl.has_value()) return *flush->vdl;
+  if (flush.vdl.has_value()) return *flush.vdl;
   auto view = control::VolumeView::Of(cluster, volume);
   return view.ok() ? view->ConfirmNewest() : view.status();
 }
@@ -45,22 +45,20 @@ absl::StatusOr<Lsn> FlushForSnapshot(const RunningBackup& running) {
 }  // namespace
 
 absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& options) {
-  if (absl::Status valid = CheckSnapshotName(options.snapshot); !valid.ok()) return valid;
-  const auto running = FindRunningBackup(session, options.volume);
-  if (!running.ok()) return running.status();
-  const backup::ArchiveLocation& location = running->job.backup()->location;
-  const auto lsn = options.snapshot_lsn ? *options.snapshot_lsn : FlushForSnapshot(*running);
-  if (!lsn.ok()) return lsn.status();
+  RETURN_IF_ERROR(CheckSnapshotName(options.snapshot));
+  ASSIGN_OR_RETURN(const auto running, FindRunningBackup(session, options.volume));
+  const backup::ArchiveLocation& location = running.job.backup()->location;
+  ASSIGN_OR_RETURN(const auto lsn,
+                   options.snapshot_lsn ? *options.snapshot_lsn : FlushForSnapshot(running));
   const auto store = backup::OpenArchive(location);
   if (!store.ok()) return ArchiveError("cannot open " + location.url, store.status());
-  if (const Duration every = running->job.backup()->every; every > Duration::Seconds(2)) {
+  if (const Duration every = running.job.backup()->every; every > Duration::Seconds(2)) {
     session.Say("waiting for the backup, which stores commits every " + BackupDurationText(every));
   }
-  const auto report = AwaitBackup(session, running->cluster, running->job.id(), *lsn);
-  if (!report.ok()) return report.status();
-  const backup::SeriesReader series(**store, {options.volume, report->backup.series});
+  ASSIGN_OR_RETURN(const auto report, AwaitBackup(session, running.cluster, running.job.id(), lsn));
+  const backup::SeriesReader series(**store, {options.volume, report.backup.series});
   const auto snapshot =
-      backup::CreateSnapshot(series, options.snapshot, *lsn, CommitTime(NowMicros()));
+      backup::CreateSnapshot(series, options.snapshot, lsn, CommitTime(NowMicros()));
   if (absl::IsAlreadyExists(snapshot.status())) {
     return process::Refused(
         {std::string(snapshot.status().message()), "",
@@ -90,27 +88,26 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
 }
 
 absl::Status RunBackupForget(const Session& session, const BackupOptions& options) {
-  auto archive = ReadArchive(session, options, Listed::kQuickly);
-  if (!archive.ok()) return archive.status();
-  std::erase_if(archive->series, [&](const ListedSeries& one) {
+  ASSIGN_OR_RETURN(auto archive, ReadArchive(session, options, Listed::kQuickly));
+  std::erase_if(archive.series, [&](const ListedSeries& one) {
     return std::ranges::count(one.catalog.snapshots(), options.snapshot,
                               &backup::SnapshotName::name) == 0;
   });
-  if (archive->series.empty()) {
+  if (archive.series.empty()) {
     return process::Failed(absl::StatusCode::kNotFound,
                            {"there is no snapshot " + options.snapshot, "",
                             ArchiveCommand({"backup", "list", options.location.url}, options)});
   }
-  if (archive->series.size() > 1) {
+  if (archive.series.size() > 1) {
     std::string owners;
-    for (const ListedSeries& one : archive->series) {
+    for (const ListedSeries& one : archive.series) {
       absl::StrAppend(&owners, owners.empty() ? "" : ", ", SeriesText(one.series));
     }
     return process::Refused({"several series have a snapshot " + options.snapshot, owners,
                              "choose one: " + SameCommandWith(session, {"--series", "ID"})});
   }
-  const ListedSeries& owner = archive->series.front();
-  const absl::Status forgotten = backup::ForgetSnapshot(archive->Reader(owner), options.snapshot);
+  const ListedSeries& owner = archive.series.front();
+  const absl::Status forgotten = backup::ForgetSnapshot(archive.Reader(owner), options.snapshot);
   if (!forgotten.ok()) return ArchiveError("cannot remove the snapshot", forgotten);
   if (session.json) {
     session.Print({{"volume", owner.series.volume},

@@ -26,15 +26,14 @@ constexpr uint32_t kBackupOptionsLevel = 3;
 
 absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
                                                      const BackupOptions& options) {
-  const auto every = options.every.empty()
-                         ? spec.every
-                         : ParseBackupDuration("--every", options.every, Duration::Millis(100),
-                                               Duration::Seconds(600));
-  if (!every.ok()) return every.status();
-  const auto keep = options.keep.empty() ? spec.keep : ParseKeep(options.keep);
-  if (!keep.ok()) return keep.status();
-  spec.every = *every;
-  spec.keep = *keep;
+  ASSIGN_OR_RETURN(const auto every,
+                   options.every.empty()
+                       ? spec.every
+                       : ParseBackupDuration("--every", options.every, Duration::Millis(100),
+                                             Duration::Seconds(600)));
+  ASSIGN_OR_RETURN(const auto keep, options.keep.empty() ? spec.keep : ParseKeep(options.keep));
+  spec.every = every;
+  spec.keep = keep;
   spec.refreshes = options.refreshes.value_or(spec.refreshes);
   if (options.verify.empty()) return spec;
   for (const auto how : {control::Verification::kFull, control::Verification::kSample,
@@ -128,39 +127,36 @@ struct PlannedBackup {
 
 absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
                                          const BackupOptions& options) {
-  const auto site = cluster.ConnectSite({});
-  if (!site.ok()) return site.status();
-  const auto timeline = FindVolumeToBackUp(**site, options.volume);
-  if (!timeline.ok()) return timeline.status();
+  ASSIGN_OR_RETURN(const auto site, cluster.ConnectSite({}));
+  ASSIGN_OR_RETURN(const auto timeline, FindVolumeToBackUp(*site, options.volume));
   // One that is damaged, a copied directory's or a dropped volume's is replaced.
   const auto old = cluster.Read({control::JobKind::kBackup, options.volume});
   if (absl::IsUnavailable(old.status())) return old.status();
-  const bool keeps_series = old.ok() && old->timeline == *timeline;
-  auto spec = WithTypedOptions(keeps_series ? *old->backup() : control::BackupSpec(), options);
-  if (!spec.ok()) return spec.status();
-  const auto archive = ResolveOver(options, spec->location);
-  if (!archive.ok()) return archive.status();
-  if (keeps_series && archive->location.url != spec->location.url) {
+  const bool keeps_series = old.ok() && old->timeline == timeline;
+  ASSIGN_OR_RETURN(
+      auto spec, WithTypedOptions(keeps_series ? *old->backup() : control::BackupSpec(), options));
+  ASSIGN_OR_RETURN(const auto archive, ResolveOver(options, spec.location));
+  if (keeps_series && archive.location.url != spec.location.url) {
     return process::Refused(
-        {absl::StrCat("volume ", options.volume, " is already backed up to ", spec->location.url),
+        {absl::StrCat("volume ", options.volume, " is already backed up to ", spec.location.url),
          "a volume has one backup at a time",
          process::Command({"backup", "stop", options.volume})});
   }
   // The running backup's may be the saved copy of a pipe.
-  absl::Status valid = archive->location.key_file == spec->location.key_file
+  absl::Status valid = archive.location.key_file == spec.location.key_file
                            ? absl::OkStatus()
-                           : CheckOutsideCluster(cluster, archive->location.key_file);
-  if (!archive->location.is_s3()) valid.Update(CheckOutsideCluster(cluster, archive->location.url));
-  const auto before = backup::DescribeCredentials(spec->location);
-  spec->location = archive->location;
-  if (!cluster.is_local()) valid.Update(CheckHostsKnowSts(spec->location));
-  if (spec->NeedsLevel3()) {
+                           : CheckOutsideCluster(cluster, archive.location.key_file);
+  if (!archive.location.is_s3()) valid.Update(CheckOutsideCluster(cluster, archive.location.url));
+  const auto before = backup::DescribeCredentials(spec.location);
+  spec.location = archive.location;
+  if (!cluster.is_local()) valid.Update(CheckHostsKnowSts(spec.location));
+  if (spec.NeedsLevel3()) {
     valid.Update(control::RequireLevel(cluster.cluster(), kBackupOptionsLevel,
                                        "--no-delete, --instance-role or --verify"));
   }
   if (!valid.ok()) return valid;
-  if (!keeps_series) spec->series = control::NewSeriesId((*site)->WallClock(), (*site)->Random());
-  return PlannedBackup{{.volume = options.volume, .timeline = *timeline, .work = *std::move(spec)},
+  if (!keeps_series) spec.series = control::NewSeriesId(site->WallClock(), site->Random());
+  return PlannedBackup{{.volume = options.volume, .timeline = timeline, .work = std::move(spec)},
                        keeps_series,
                        keeps_series && before.ok() ? before->text : ""};
 }
@@ -204,12 +200,10 @@ absl::Status WarnOfOtherHistories(const launcher::JobCluster& cluster, const con
   selection.volume = job.volume;
   absl::Status listed = ListSeriesOf(archive, selection, Listed::kQuickly);
   if (!listed.ok()) return absl::IsNotFound(listed) ? absl::OkStatus() : listed;
-  const auto restored = cluster.registers().ReadRestored(job.volume, job.timeline);
-  if (!restored.ok()) return restored.status();
+  ASSIGN_OR_RETURN(const auto restored, cluster.registers().ReadRestored(job.volume, job.timeline));
   const ListedSeries& newest = archive.series.back();
-  const auto timeline = TimelineOf(archive, newest);
-  if (!timeline.ok()) return timeline.status();
-  if (*timeline == job.timeline || *timeline == restored->source_timeline) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto timeline, TimelineOf(archive, newest));
+  if (timeline == job.timeline || timeline == restored.source_timeline) return absl::OkStatus();
   std::cerr << "warning: " << archive.location.url << " has another history of " << job.volume
             << ", in series " << newest.series.id << ". This volume does not continue it, so a "
             << "restore will need --series\n";
@@ -262,39 +256,34 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   absl::Status valid = launcher::CheckVolumeName(options.volume);
   valid.Update(WithTypedOptions({}, options).status());
   if (!valid.ok()) return valid;
-  const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  const auto planned = PlanBackup(*cluster, options);
-  if (!planned.ok()) return planned.status();
-  RETURN_IF_ERROR(ConfirmLastCommit(*cluster, options.volume));
-  const backup::ArchiveLocation& location = planned->job.backup()->location;
-  auto archive = OpenArchiveFor(*planned);
-  if (!archive.ok()) return archive.status();
-  if (!planned->keeps_series) {
-    SayKeepTheKey(session, location.key_file, archive->created_key_file);
+  ASSIGN_OR_RETURN(const auto cluster, OpenBackupCluster(session));
+  ASSIGN_OR_RETURN(const auto planned, PlanBackup(cluster, options));
+  RETURN_IF_ERROR(ConfirmLastCommit(cluster, options.volume));
+  const backup::ArchiveLocation& location = planned.job.backup()->location;
+  ASSIGN_OR_RETURN(auto archive, OpenArchiveFor(planned));
+  if (!planned.keeps_series) {
+    SayKeepTheKey(session, location.key_file, archive.created_key_file);
     const absl::Status checked =
-        WarnOfOtherHistories(*cluster, planned->job, std::move(archive->store));
+        WarnOfOtherHistories(cluster, planned.job, std::move(archive.store));
     if (!checked.ok()) {
       std::cerr << "warning: the older series were not checked: " << process::StoryOf(checked).what
                 << "\n";
     }
   }
-  SayCredentials(session, *planned);
-  const auto job = cluster->Register(planned->job);
-  if (!job.ok()) return job.status();
+  SayCredentials(session, planned);
+  ASSIGN_OR_RETURN(const auto job, cluster.Register(planned.job));
   const std::string continues =
       "interrupted; the backup continues in the background. To stop it: " +
       process::Command({"backup", "stop", options.volume});
   const InterruptMessage message(continues);
-  if (planned->keeps_series) SayCopyToHosts(session, *cluster, {*job});
-  const absl::Status runs = cluster->EnsureRunning(job->id());
-  const auto report = runs.ok() ? AwaitBackup(session, *cluster, job->id(), Lsn()) : runs;
+  if (planned.keeps_series) SayCopyToHosts(session, cluster, {job});
+  const absl::Status runs = cluster.EnsureRunning(job.id());
+  const auto report = runs.ok() ? AwaitBackup(session, cluster, job.id(), Lsn()) : runs;
   if (absl::IsCancelled(report.status())) return absl::CancelledError(continues);
   // The hosts may have the files of an earlier backup.
-  if (runs.ok() && !report.ok() && !planned->keeps_series)
-    SayCopyToHosts(session, *cluster, {*job});
+  if (runs.ok() && !report.ok() && !planned.keeps_series) SayCopyToHosts(session, cluster, {job});
   if (!report.ok()) return report.status();
-  PrintStartedBackup(session, *planned, report->backup);
+  PrintStartedBackup(session, planned, report->backup);
   return absl::OkStatus();
 }
 

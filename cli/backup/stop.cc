@@ -9,6 +9,7 @@
 #include "compute/place_text.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -39,13 +40,12 @@ absl::Status CheckEndOfSeries(const Session& session, const control::JobSpec& jo
 }  // namespace
 
 absl::Status RunBackupStop(const Session& session, const BackupOptions& options) {
-  if (absl::Status valid = launcher::CheckVolumeName(options.volume); !valid.ok()) return valid;
-  const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return cluster.status();
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.volume));
+  ASSIGN_OR_RETURN(const auto cluster, OpenBackupCluster(session));
   const control::JobId id{control::JobKind::kBackup, options.volume};
-  const auto job = cluster->Read(id);  // a damaged or copied job is stopped too
-  const absl::StatusOr<Lsn> last_commit = job.ok() ? LastCommitOf(*cluster, *job) : Lsn();
-  absl::Status stopped = cluster->Stop(id);
+  const auto job = cluster.Read(id);  // a damaged or copied job is stopped too
+  const absl::StatusOr<Lsn> last_commit = job.ok() ? LastCommitOf(cluster, *job) : Lsn();
+  absl::Status stopped = cluster.Stop(id);
   if (absl::IsNotFound(stopped)) {
     return process::Failed(stopped.code(),
                            {absl::StrCat("volume ", options.volume, " has no running backup"), "",
@@ -55,7 +55,7 @@ absl::Status RunBackupStop(const Session& session, const BackupOptions& options)
   if (session.json) session.Print({{"volume", options.volume}, {"stopped", true}});
   session.Say(id.text() + " stopped");
   absl::Status status = job.ok() ? CheckEndOfSeries(session, *job, last_commit) : absl::OkStatus();
-  status.Update(cluster->ForgetCredentials(id));
+  status.Update(cluster.ForgetCredentials(id));
   return status;
 }
 

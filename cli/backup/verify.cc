@@ -9,6 +9,7 @@
 #include "cli/format.h"
 #include "cli/progress.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "replication/backup/scratch_file.h"
 
 namespace hexad::cli {
@@ -65,27 +66,25 @@ std::string VerifiedText(const backup::Verified& verified, bool quick) {
 }  // namespace
 
 absl::Status RunBackupVerify(const Session& session, const BackupOptions& options) {
-  const auto archive = ReadArchive(session, options, Listed::kFully);
-  if (!archive.ok()) return archive.status();
-  const std::string& url = archive->location.url;
-  if (archive->series.empty()) {
+  ASSIGN_OR_RETURN(const auto archive, ReadArchive(session, options, Listed::kFully));
+  const std::string& url = archive.location.url;
+  if (archive.series.empty()) {
     return process::Failed(absl::StatusCode::kNotFound, {url + " holds no backup", "", ""});
   }
   auto results = nlohmann::ordered_json::array();
   size_t problems = 0;
-  for (const ListedSeries& one : archive->series) {
-    const auto verified = VerifySeries(session, *archive, one, options);
-    if (!verified.ok()) return verified.status();
-    session.Say(absl::StrCat(SeriesText(one.series), ": ", VerifiedText(*verified, options.quick)));
-    for (const std::string& problem : verified->problems) session.Say("  " + problem);
-    problems += verified->problems.size();
+  for (const ListedSeries& one : archive.series) {
+    ASSIGN_OR_RETURN(const auto verified, VerifySeries(session, archive, one, options));
+    session.Say(absl::StrCat(SeriesText(one.series), ": ", VerifiedText(verified, options.quick)));
+    for (const std::string& problem : verified.problems) session.Say("  " + problem);
+    problems += verified.problems.size();
     results.push_back({{"volume", one.series.volume},
                        {"id", one.series.id},
-                       {"problems", verified->problems},
-                       {"images", verified->images},
-                       {"compared_images", verified->compared_images},
-                       {"chunks", verified->chunks},
-                       {"log_objects", verified->log_objects}});
+                       {"problems", verified.problems},
+                       {"images", verified.images},
+                       {"compared_images", verified.compared_images},
+                       {"chunks", verified.chunks},
+                       {"log_objects", verified.log_objects}});
   }
   if (session.json) session.Print({{"url", url}, {"series", std::move(results)}});
   if (problems == 0) return absl::OkStatus();

@@ -16,6 +16,7 @@
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -95,10 +96,9 @@ void RetryWhileWriterIsHeard(const Attempt& attempt) {
 
 absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
                               const std::vector<std::string>& names, bool force) {
-  const auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, launcher::ConnectToNodes(launcher.dir(), launcher::kBench));
   for (const std::string& name : names) {
-    const auto volume = (*cluster)->Find(name);
+    const auto volume = cluster->Find(name);
     if (absl::IsNotFound(volume.status())) continue;
     absl::Status guarded =
         volume.ok() ? DropGuards::Check(launcher, *volume, {}).status() : volume.status();
@@ -110,7 +110,7 @@ absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
     if (!guarded.ok()) return guarded;
     absl::Status dropped;
     RetryWhileWriterIsHeard([&] {
-      dropped = (*cluster)->Drop(name, force);
+      dropped = cluster->Drop(name, force);
       return !force && absl::IsFailedPrecondition(dropped);
     });
     if (!force && absl::IsFailedPrecondition(dropped)) return VolumeInUse(name, "another process");
@@ -143,20 +143,18 @@ absl::Status CheckBenchVolume(const launcher::Launcher& launcher, compute::Clust
   if (!writer.empty() && writer != launcher::kBench) {
     return VolumeInUse(name, writer == launcher::kCompute ? "the compute" : writer);
   }
-  const auto volume = cluster.Open(name, compute::OpenOptions::ForInspection(kInspectOpenTimeout));
-  if (!volume.ok()) return volume.status();
-  absl::Status primary = control::CheckPrimary((*volume)->Status().manifest.replication, name);
-  return primary.ok() ? CheckHoldsOnlyBenchPages(**volume, name) : primary;
+  ASSIGN_OR_RETURN(const auto volume,
+                   cluster.Open(name, compute::OpenOptions::ForInspection(kInspectOpenTimeout)));
+  absl::Status primary = control::CheckPrimary(volume->Status().manifest.replication, name);
+  return primary.ok() ? CheckHoldsOnlyBenchPages(*volume, name) : primary;
 }
 
 absl::Status CheckBenchVolumes(const launcher::Launcher& launcher,
                                const std::vector<std::string>& names, bool force) {
   if (absl::Status alone = CheckNoOtherBench(launcher); !alone.ok() || force) return alone;
-  const auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, launcher::ConnectToNodes(launcher.dir(), launcher::kBench));
   for (const std::string& name : names) {
-    absl::Status usable = CheckBenchVolume(launcher, **cluster, name);
-    if (!usable.ok()) return usable;
+    RETURN_IF_ERROR(CheckBenchVolume(launcher, *cluster, name));
   }
   return absl::OkStatus();
 }

@@ -23,6 +23,7 @@
 #include "control/upgrade.h"
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace replica_lag {
@@ -123,21 +124,18 @@ class LagBench {
 
   absl::Status Prepare(const launcher::Launcher& launcher, uint32_t replicas) {
     for (uint32_t i = 0; i < kRowPages; ++i) {
-      if (absl::Status status = Commit(); !status.ok()) return status;
+      RETURN_IF_ERROR(Commit());
     }
     const std::vector<quorum::Member> members = writer_.Status().manifest.pgs.front().members;
     for (uint32_t i = 0; i < replicas; ++i) {
       if (Interrupted()) return absl::CancelledError("interrupted");
-      auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
-      if (!cluster.ok()) return cluster.status();
+      ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher.dir(), launcher::kBench));
       compute::OpenOptions options;
       options.read_only = options.follow = true;
       options.zone = members[i % members.size()].az;
       options.reader_name = absl::StrCat("bench replica ", i + 1);
-      auto volume = (*cluster)->Open(kVolume, options);
-      if (!volume.ok()) return volume.status();
-      replicas_.push_back(
-          std::make_unique<WatchedReplica>(*std::move(cluster), *std::move(volume)));
+      ASSIGN_OR_RETURN(auto volume, cluster->Open(kVolume, options));
+      replicas_.push_back(std::make_unique<WatchedReplica>(std::move(cluster), std::move(volume)));
     }
     return VerifyAll();  // which fills the caches
   }
@@ -186,10 +184,9 @@ class LagBench {
     absl::Status status = mtr.Write(PageNo(0), 0, RowOf(number));
     status.Update(mtr.Write(RowPageOf(number), 0, RowOf(number)));
     if (!status.ok()) return status;
-    const absl::StatusOr<Lsn> lsn = writer_.Commit(std::move(mtr));
-    if (!lsn.ok()) return lsn.status();
-    commits_.push_back(*lsn);
-    writer_.OnDurable(*lsn, [acked = acked_, commit = *lsn](const absl::Status& fate) {
+    ASSIGN_OR_RETURN(const Lsn lsn, writer_.Commit(std::move(mtr)));
+    commits_.push_back(lsn);
+    writer_.OnDurable(lsn, [acked = acked_, commit = lsn](const absl::Status& fate) {
       fate.ok() ? acked->Add(commit) : acked->End(fate);
     });
     return acked_->ended();
@@ -204,7 +201,7 @@ class LagBench {
     for (int64_t n = 0; n < count && Clock::now() < deadline; ++n) {
       std::this_thread::sleep_until(began + std::chrono::microseconds(n * 1'000'000 / rate));
       if (Interrupted()) return absl::CancelledError("interrupted");
-      if (absl::Status status = Commit(); !status.ok()) return status;
+      RETURN_IF_ERROR(Commit());
       progress.Set(static_cast<uint64_t>(n), static_cast<uint64_t>(count));
     }
     return absl::OkStatus();
@@ -212,7 +209,7 @@ class LagBench {
 
   absl::Status ReadUntil(const std::stop_token& stop) {
     for (size_t turn = 0; !stop.stop_requested(); ++turn) {
-      if (absl::Status status = Verify(turn % replicas_.size(), 1); !status.ok()) return status;
+      RETURN_IF_ERROR(Verify(turn % replicas_.size(), 1));
       std::this_thread::sleep_for(kReadEvery);
     }
     return absl::OkStatus();
@@ -242,9 +239,8 @@ class LagBench {
     std::vector<std::pair<PageNo, uint64_t>> expected = {{PageNo(0), *newest}};
     for (uint64_t n = *newest + 1 - rows; n <= *newest; ++n) expected.emplace_back(RowPageOf(n), n);
     for (const auto& [page, commit] : expected) {
-      const auto read = volume.ReadPage(page, at);
-      if (!read.ok()) return read.status();
-      if (!read->page.starts_with(RowOf(commit))) {
+      ASSIGN_OR_RETURN(const auto read, volume.ReadPage(page, at));
+      if (!read.page.starts_with(RowOf(commit))) {
         return wrong(absl::StrCat("wrong bytes in page ", page.value()));
       }
     }
@@ -309,15 +305,13 @@ absl::Status Explained(const absl::Status& status) {
 }
 
 absl::Status Run(const Session& session, const ReplicaLagOptions& options) {
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  absl::Status status = control::RequireLevel(launcher->cluster(), kReplicaLevel, "a replica");
+  ASSIGN_OR_RETURN(auto launcher, session.OpenCluster());
+  absl::Status status = control::RequireLevel(launcher.cluster(), kReplicaLevel, "a replica");
   if (!status.ok()) return status;
-  const auto writer = BenchVolume::Open(*launcher, kVolume, options.force);
-  if (!writer.ok()) return writer.status();
-  LagBench bench(session, (*writer)->volume());
+  ASSIGN_OR_RETURN(const auto writer, BenchVolume::Open(launcher, kVolume, options.force));
+  LagBench bench(session, writer->volume());
   session.Say(absl::StrCat("opening ", Count(options.replicas, "replica"), " of volume ", kVolume));
-  status = bench.Prepare(*launcher, options.replicas);
+  status = bench.Prepare(launcher, options.replicas);
   std::vector<RateResult> results;
   for (size_t i = 0; i < options.rates.size() && status.ok(); ++i) {
     auto result = bench.Measure(static_cast<uint32_t>(options.rates[i]), options.seconds);

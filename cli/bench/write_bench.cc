@@ -19,6 +19,7 @@
 #include "cli/interrupt.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -138,31 +139,29 @@ absl::Status CheckAckLogIsAPromise(const workload::WriteOptions& write) {
 }  // namespace
 
 absl::Status RunWriteBench(const Session& session, const WriteBenchOptions& options) {
-  if (absl::Status safe = CheckAckLogIsAPromise(options.write); !safe.ok()) return safe;
-  if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
+  RETURN_IF_ERROR(CheckAckLogIsAPromise(options.write));
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.volume));
+  ASSIGN_OR_RETURN(auto launcher, session.OpenCluster());
   compute::OpenOptions open;
   open.writer.pace_at_ack = options.write.count_at;
-  auto bench = BenchVolume::Open(*launcher, options.volume, options.force, open);
-  if (!bench.ok()) return bench.status();
+  ASSIGN_OR_RETURN(auto bench, BenchVolume::Open(launcher, options.volume, options.force, open));
   session.Say(absl::StrCat("volume ", options.volume, " open for writing after ",
-                           Micros(static_cast<uint64_t>((*bench)->opening().micros())), ", epoch ",
-                           (*bench)->volume().Status().epoch.number, ", VDL ",
-                           Thousands((*bench)->volume().vdl().value())));
+                           Micros(static_cast<uint64_t>(bench->opening().micros())), ", epoch ",
+                           bench->volume().Status().epoch.number, ", VDL ",
+                           Thousands(bench->volume().vdl().value())));
   workload::WriteOptions write = options.write;
   write.interrupted = Interrupted;
   if (options.warmup_seconds > 0) {
     session.Say("warming up for " + Seconds(options.warmup_seconds));
     write.duration = workload::FromSeconds(options.warmup_seconds);
-    const auto warm = Write((*bench)->volume(), write, options.keep_going);
+    const auto warm = Write(bench->volume(), write, options.keep_going);
     if (!warm.ok() || !warm->ended.ok()) return warm.ok() ? EndedEarly(warm->ended) : warm.status();
   }
   write.duration = workload::FromSeconds(options.seconds);
   if (options.with_floor) {
-    return RunWithFloor(session, launcher->dir().floor_folder(), (*bench)->volume(), write);
+    return RunWithFloor(session, launcher.dir().floor_folder(), bench->volume(), write);
   }
-  return Measure(session, launcher->dir(), (*bench)->volume(), write, options);
+  return Measure(session, launcher.dir(), bench->volume(), write, options);
 }
 
 }  // namespace hexad::cli

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -77,7 +78,7 @@ class Reader {
     command_.words.emplace_back(rule_.verb);
     command_.can_run_dry = rule_.can_run_dry;
     for (at_ = 1; at_ < argv_.size(); ++at_) {
-      if (absl::Status taken = Take(argv_[at_]); !taken.ok()) return taken;
+      RETURN_IF_ERROR(Take(argv_[at_]));
     }
     if (names_ == rule_.names) return std::move(command_);
     return process::WrongUsage(
@@ -170,7 +171,7 @@ absl::StatusOr<AllowedCommand> Allow(const std::vector<std::string>& argv, const
   if (rule == kRules.end()) return NoSuchVerb(IsPlain(verb) ? verb : absl::string_view());
   auto command = Reader(*rule, argv).Read();
   if (!command.ok()) return command.status();
-  if (absl::Status allowed = CheckVolumes(*command, ground); !allowed.ok()) return allowed;
+  RETURN_IF_ERROR(CheckVolumes(*command, ground));
   return command;
 }
 

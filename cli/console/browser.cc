@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/process.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
 
 namespace hexad::console {
@@ -28,9 +29,9 @@ absl::StatusOr<BrowserPage> BrowserPage::Open(const std::string& url, const std:
       absl::StrCat("<!doctype html><meta http-equiv=\"refresh\" content=\"0; url=", url, "\">\n");
   const bool written = write(fd.get(), text.data(), text.size()) == std::ssize(text);
   if (!written) return absl::UnavailableError(absl::StrCat("cannot write ", file));
-  const auto opener =
-      launcher::Spawn({.argv = {"/usr/bin/env", "xdg-open", file}, .log_file = "/dev/null"});
-  if (!opener.ok()) return opener.status();
+  RETURN_IF_ERROR(
+      launcher::Spawn({.argv = {"/usr/bin/env", "xdg-open", file}, .log_file = "/dev/null"})
+          .status());
   return page;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/console/clock.h"
 #include "cli/console/command_words.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -36,15 +37,14 @@ absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::t
 absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
   const std::string& name = command.words[2];
   const VolumeMark made = ground_.clones.at(name);
-  const auto found = find_(name);
-  if (!found.ok()) return found.status();
+  ASSIGN_OR_RETURN(const auto found, find_(name));
   const std::string what = absl::StrCat("volume ", name, " was not dropped");
-  if (found->timeline != made.timeline) {
+  if (found.timeline != made.timeline) {
     return process::Refused(
         {what, "the clone that this console made is gone, and another volume has its name",
          absl::StrCat("type it into a terminal: ", process::Command(command.words))});
   }
-  if (command.force || found->vdl == made.vdl) return absl::OkStatus();
+  if (command.force || found.vdl == made.vdl) return absl::OkStatus();
   return process::Refused(
       {what, "it has changed since it was cloned",
        absl::StrCat("to override: ", OnThePage(With(command.words, "--force")))});
@@ -53,9 +53,8 @@ absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
 absl::Status CommandRunner::CheckServer(const AllowedCommand& command) const {
   const std::string& engine = command.words[0];
   const std::string& name = command.words[1];
-  const auto found = find_(name);
-  if (!found.ok()) return found.status();
-  if (found->clone_engine == engine) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto found, find_(name));
+  if (found.clone_engine == engine) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kPermissionDenied,
       {absl::StrCat("volume ", name, " is not a local clone of a ", engine, " volume"),
@@ -87,33 +86,32 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& vol
                                                           bool dry_run, Clock::time_point now) {
   absl::MutexLock lock(&mutex_);
   ground_.volume = volume;
-  const auto command = Allow(argv, ground_);
-  if (!command.ok()) return command.status();
-  dry_run = dry_run || command->dry_run;
+  ASSIGN_OR_RETURN(const auto command, Allow(argv, ground_));
+  dry_run = dry_run || command.dry_run;
 
   VerbEnd end;
   if (!dry_run) {
-    const bool drops = command->words[0] == "volume";
-    absl::Status may = drops ? CheckDrop(*command) : absl::OkStatus();
-    if (may.ok()) may = CheckConsent(*command, now);
-    if (may.ok() && IsEngine(command->words[0])) may = CheckServer(*command);
+    const bool drops = command.words[0] == "volume";
+    absl::Status may = drops ? CheckDrop(command) : absl::OkStatus();
+    if (may.ok()) may = CheckConsent(command, now);
+    if (may.ok() && IsEngine(command.words[0])) may = CheckServer(command);
     if (!may.ok()) return may;
     // A clone that this console made is open in the compute, which counts as a writer.
-    const bool force = command->force || drops;
-    std::vector<std::string> words = force ? With(command->words, "--force") : command->words;
+    const bool force = command.force || drops;
+    std::vector<std::string> words = force ? With(command.words, "--force") : command.words;
     // The page shows the filling, and takes other commands meanwhile.
     if (words[0] == "wipe") words.emplace_back("--no-wait");
     end = RunNow(words);
-  } else if (command->can_run_dry) {
-    end = run_(With(command->words, "--dry-run"));
+  } else if (command.can_run_dry) {
+    end = run_(With(command.words, "--dry-run"));
   }
-  if (end.status.ok()) Note(*command, dry_run, now);
+  if (end.status.ok()) Note(command, dry_run, now);
   return nlohmann::ordered_json{{"rc", static_cast<int>(process::ExitCodeOf(end.status))},
                                 {"argv", argv},
                                 {"dry_run", dry_run},
-                                {"says", SaysOf(command->words, end)},
-                                {"cost", dry_run ? CostOf(command->words, end) : nullptr},
-                                {"undo", dry_run ? nullptr : UndoOf(command->words, end)}};
+                                {"says", SaysOf(command.words, end)},
+                                {"cost", dry_run ? CostOf(command.words, end) : nullptr},
+                                {"undo", dry_run ? nullptr : UndoOf(command.words, end)}};
 }
 
 }  // namespace hexad::console

@@ -10,6 +10,7 @@
 #include "cli/console/answers.h"
 #include "cli/console/clock.h"
 #include "cli/console/page_files.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -73,9 +74,8 @@ HttpAnswer Console::Parts::Run(const HttpRequest& request) {
 absl::StatusOr<std::unique_ptr<Console>> Console::Start(const launcher::Launcher& launcher,
                                                         Watched watched, RunVerb run, int port) {
   auto parts = std::make_shared<Parts>(launcher, std::move(watched), std::move(run));
-  auto server = HttpServer::Start(port, HandlerOf(parts));
-  if (!server.ok()) return server.status();
-  return std::unique_ptr<Console>(new Console(std::move(parts), *std::move(server)));
+  ASSIGN_OR_RETURN(auto server, HttpServer::Start(port, HandlerOf(parts)));
+  return std::unique_ptr<Console>(new Console(std::move(parts), std::move(server)));
 }
 
 Console::Console(std::shared_ptr<Parts> parts, std::unique_ptr<HttpServer> server)

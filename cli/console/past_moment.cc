@@ -6,6 +6,7 @@
 #include "control/volume_view.h"
 #include "launcher/launcher.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -23,13 +24,11 @@ absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) const {
   v1::Target target;
   target.set_time_us(t_ms * 1'000);
   launcher::ClusterDir dir = dir_;  // the compute may have another port by now
-  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir.Reload());
   const launcher::Launcher local(std::move(dir), {});
-  auto view = control::VolumeView::Of(local.cluster(), volume_, kLocatePatience);
-  if (!view.ok()) return view.status();
-  const auto found = view->Locate(target);
-  if (!found.ok()) return found.status();
-  if (found->has_before()) return found->before().lsn();
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(local.cluster(), volume_, kLocatePatience));
+  ASSIGN_OR_RETURN(const auto found, view.Locate(target));
+  if (found.has_before()) return found.before().lsn();
   return absl::OutOfRangeError(absl::StrCat("volume ", volume_, " has no commit that is so old"));
 }
 

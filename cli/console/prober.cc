@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -62,10 +63,9 @@ std::string Prober::TextOf(const std::string& query) {
 
 absl::StatusOr<std::string> Prober::CountAllTables(SqlReader& reader,
                                                    SqlReader::Deadline deadline) const {
-  const auto tables = reader.Ask(kTables, kMostTables, deadline);
-  if (!tables.ok()) return tables.status();
+  ASSIGN_OR_RETURN(const auto tables, reader.Ask(kTables, kMostTables, deadline));
   const std::string counts =
-      absl::StrJoin(tables->rows, " + ", [](std::string* out, const auto& row) {
+      absl::StrJoin(tables.rows, " + ", [](std::string* out, const auto& row) {
         absl::StrAppend(out, "(select count(*) from \"",
                         absl::StrReplaceAll(*row[0], {{"\"", "\"\""}}), "\")");
       });
@@ -74,16 +74,14 @@ absl::StatusOr<std::string> Prober::CountAllTables(SqlReader& reader,
 
 absl::StatusOr<Json> Prober::AsOf(uint64_t lsn) const {
   const auto deadline = std::chrono::steady_clock::now() + kLongest;
-  auto reader =
-      SqlReader::Connect({address(), "hexad", absl::StrCat(volume_, "@", lsn)}, kLongest, deadline);
-  if (!reader.ok()) return reader.status();
-  const auto query =
-      query_.empty() ? CountAllTables(*reader, deadline) : absl::StatusOr<std::string>(query_);
-  if (!query.ok()) return query.status();
-  const auto found = reader->Ask(*query, kMostRows, deadline);
-  if (!found.ok()) return found.status();
-  if (const auto number = NumberIn(*found)) return Json{{"rows", *number}, {"found", nullptr}};
-  return Json{{"rows", found->rows.size()}, {"found", FoundJson(*found)}};
+  ASSIGN_OR_RETURN(auto reader,
+                   SqlReader::Connect({address(), "hexad", absl::StrCat(volume_, "@", lsn)},
+                                      kLongest, deadline));
+  ASSIGN_OR_RETURN(const auto query, query_.empty() ? CountAllTables(reader, deadline)
+                                                    : absl::StatusOr<std::string>(query_));
+  ASSIGN_OR_RETURN(const auto found, reader.Ask(query, kMostRows, deadline));
+  if (const auto number = NumberIn(found)) return Json{{"rows", *number}, {"found", nullptr}};
+  return Json{{"rows", found.rows.size()}, {"found", FoundJson(found)}};
 }
 
 }  // namespace hexad::console

@@ -8,6 +8,7 @@
 #include "cli/session.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/servers/servers.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -71,13 +72,11 @@ absl::Status RestartOnRepairedDisk(launcher::Launcher& launcher, const std::stri
                          std::ranges::any_of(LastingFaults(launcher), [&](const FaultEntry& fault) {
                            return fault.what == "kill" && Names(fault.processes, node);
                          });
-  if (absl::Status stopped = launcher.Stop({node}); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(launcher.Stop({node}));
   if (!WhyRefused(launcher, node).empty()) {
     Session quiet;
     quiet.hear = [](const std::string&) {};
-    if (absl::Status intact = AcceptDataFolders(quiet, launcher, {node}); !intact.ok()) {
-      return intact;
-    }
+    RETURN_IF_ERROR(AcceptDataFolders(quiet, launcher, {node}));
     launcher.options().say(node + " had stopped after a failed fsync; its data is verified intact");
   }
   return is_killed ? absl::OkStatus() : launcher.Start({node});

@@ -13,6 +13,7 @@
 #include "cli/status/fault_marks.h"
 #include "cli/target.h"
 #include "process/messages/paste.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -47,18 +48,16 @@ void AddForOption(CLI::App& verb, std::string& length) {
 
 absl::StatusOr<std::optional<absl::Duration>> ParseFaultLength(const std::string& length) {
   if (length.empty()) return std::nullopt;
-  const auto parsed = ParseDurationOption("--for", length, absl::Milliseconds(1), absl::Hours(720));
-  if (!parsed.ok()) return parsed.status();
-  return *parsed;
+  ASSIGN_OR_RETURN(auto parsed,
+                   ParseDurationOption("--for", length, absl::Milliseconds(1), absl::Hours(720)));
+  return parsed;
 }
 
 absl::Status StartFaultTimer(const launcher::Launcher& launcher, launcher::FaultEntry& fault,
                              absl::Duration length) {
   const launcher::ClusterDir& dir = launcher.dir();
   fault.due_ms = fault.begun_ms + absl::ToInt64Milliseconds(length);
-  if (absl::Status noted = launcher::AppendFault(dir.fault_journal(), fault); !noted.ok()) {
-    return noted;
-  }
+  RETURN_IF_ERROR(launcher::AppendFault(dir.fault_journal(), fault));
   return launcher::SpawnTogether({{.argv = {launcher.options().bin_dir + "/hexad", "heal",
                                             "--expire", absl::StrCat(fault.id), "--after",
                                             absl::FormatDuration(length), "--dir", dir.folder()},
@@ -89,16 +88,15 @@ std::vector<std::string> TimedFaultsText(const std::string& cluster_dir) {
 absl::Status RunFaultTimer(const Session& session, uint64_t id, absl::Duration length) {
   constexpr int kLockAttempts = 20;  // each waits for another command
   if (!AwaitExpiry(session.dir + "/faults.jsonl", id, length)) return absl::OkStatus();
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  auto lock = launcher->Lock();
+  ASSIGN_OR_RETURN(auto launcher, session.OpenCluster());
+  auto lock = launcher.Lock();
   for (int i = 1; i < kLockAttempts && !lock.ok() && !absl::IsNotFound(lock.status()); ++i) {
-    lock = launcher->Lock();
+    lock = launcher.Lock();
   }
   if (!lock.ok()) return lock.status();
-  absl::Status ended = EndFault(*launcher, id);
-  if (ended.ok()) NoteEnded(session, *launcher, id);
-  NoteFaults(session, *launcher);
+  absl::Status ended = EndFault(launcher, id);
+  if (ended.ok()) NoteEnded(session, launcher, id);
+  NoteFaults(session, launcher);
   return ended;
 }
 

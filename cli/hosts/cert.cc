@@ -7,6 +7,7 @@
 #include "cli/hosts/commands.h"
 #include "launcher/hosts/admin_directory.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "proto/tls/certificate.h"
 
 namespace hexad::cli {
@@ -43,21 +44,19 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
                                 "a name is 1 to 48 characters of a-z, 0-9, - and _",
                                 process::Command({"cert", options.role, "app"})});
   }
-  const auto dir = launcher::ClusterDir::Open(session.dir);
-  if (!dir.ok()) return dir.status();
+  ASSIGN_OR_RETURN(const auto dir, launcher::ClusterDir::Open(session.dir));
   const std::string out =
       options.out.empty() ? absl::StrCat(session.dir, "/clients/", name) : options.out;
   if (!options.out.empty()) {
-    if (absl::Status vacant = CheckHoldsNoOtherKey(out, name); !vacant.ok()) return vacant;
+    RETURN_IF_ERROR(CheckHoldsNoOtherKey(out, name));
   }
-  const auto expires_s = launcher::IssueClientCertificate(*dir, *role, name, out);
-  if (!expires_s.ok()) return expires_s.status();
+  ASSIGN_OR_RETURN(const auto expires_s, launcher::IssueClientCertificate(dir, *role, name, out));
   if (session.json) {
     session.Print(
-        {{"role", options.role}, {"name", name}, {"directory", out}, {"expires_s", *expires_s}});
+        {{"role", options.role}, {"name", name}, {"directory", out}, {"expires_s", expires_s}});
   }
   session.Say(absl::StrCat("wrote ", options.role, ".", name, " to ", out, "; valid until ",
-                           proto::tls::FormatUnixSeconds(*expires_s)));
+                           proto::tls::FormatUnixSeconds(expires_s)));
   session.Say(absl::StrCat("Use it with:  --tls ", process::Quoted(out), " --topology ",
                            process::Quoted(out + "/topology.toml")));
   return absl::OkStatus();

@@ -14,6 +14,7 @@
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/admin_directory.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -129,22 +130,21 @@ void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
 
 absl::Status RunInit(const Session& session, InitOptions options) {
   if (options.repair_after) {
-    const auto ms = ParseRepairAfter(*options.repair_after);
-    if (!ms.ok()) return ms.status();
-    options.request.repair_after_ms = *ms;
+    ASSIGN_OR_RETURN(const auto ms, ParseRepairAfter(*options.repair_after));
+    options.request.repair_after_ms = ms;
   }
   if (options.quorum) options.request.three_copies = *options.quorum == "2/3";
-  const auto plan = launcher::InitDirectory(session.dir, options.request, options.dry_run);
-  if (!plan.ok()) return plan.status();
+  ASSIGN_OR_RETURN(const auto plan,
+                   launcher::InitDirectory(session.dir, options.request, options.dry_run));
   if (session.json) {
-    session.Print(InitJson(session, *plan));
+    session.Print(InitJson(session, plan));
     session.Add("dry_run", options.dry_run);
   }
-  SayLayout(session, *plan);
+  SayLayout(session, plan);
   if (options.dry_run) {
     session.Say("dry run: nothing was written");
   } else {
-    SayNextSteps(session, *plan);
+    SayNextSteps(session, plan);
   }
   return absl::OkStatus();
 }

@@ -8,34 +8,34 @@
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/hosts/commands.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
 
 absl::Status RunJoin(const Session& session, const launcher::JoinRequest& request) {
-  const auto joined = launcher::JoinHost(request);
-  if (!joined.ok()) return joined.status();
+  ASSIGN_OR_RETURN(const auto joined, launcher::JoinHost(request));
   if (session.json) {
-    session.Print({{"host", joined->host},
-                   {"changed", joined->changed},
-                   {"units", joined->units},
-                   {"disabled", joined->disabled},
-                   {"to_restart", joined->to_restart},
+    session.Print({{"host", joined.host},
+                   {"changed", joined.changed},
+                   {"units", joined.units},
+                   {"disabled", joined.disabled},
+                   {"to_restart", joined.to_restart},
                    {"dry_run", request.dry_run}});
   }
-  session.Say(absl::StrCat(joined->host, ": ", Count(joined->changed.size(), "file"),
+  session.Say(absl::StrCat(joined.host, ": ", Count(joined.changed.size(), "file"),
                            request.dry_run ? " would change in " : " changed in ",
-                           joined->directory));
+                           joined.directory));
   const bool applied = !request.dry_run && request.root.empty();
   session.Say((applied ? "enabled and started: " : "units to enable: ") +
-              absl::StrJoin(joined->units, " "));
-  if (!joined->disabled.empty()) {
+              absl::StrJoin(joined.units, " "));
+  if (!joined.disabled.empty()) {
     session.Say((applied ? "disabled and stopped: " : "units to disable: ") +
-                absl::StrJoin(joined->disabled, " "));
+                absl::StrJoin(joined.disabled, " "));
   }
-  if (!joined->to_restart.empty()) {
+  if (!joined.to_restart.empty()) {
     session.Say("New options apply after a restart, one host at a time:  systemctl restart " +
-                absl::StrJoin(joined->to_restart, " "));
+                absl::StrJoin(joined.to_restart, " "));
   }
   return absl::OkStatus();
 }

@@ -19,6 +19,7 @@
 #include "process/messages/explain.h"
 #include "process/messages/host_commands.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "proto/tls/certificate.h"
 
 namespace hexad::cli {
@@ -280,7 +281,7 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
   }
   if (row->handling != OnHosts::kWorks) return absl::OkStatus();
   if (row->path != "recover" && row->path != "status") {
-    if (absl::Status idle = dir->CheckNotRecovering(); !idle.ok()) return idle;
+    RETURN_IF_ERROR(dir->CheckNotRecovering());
   }
   if (dir->tls_dir().empty()) return absl::OkStatus();
   absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();

@@ -15,6 +15,7 @@
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/leftovers.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -39,8 +40,8 @@ absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
 }
 
 absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
-  if (absl::Status formed = launcher::FormHosts(launcher); !formed.ok()) return formed;
-  if (absl::Status ready = launcher::AwaitHostComputes(launcher); !ready.ok()) return ready;
+  RETURN_IF_ERROR(launcher::FormHosts(launcher));
+  RETURN_IF_ERROR(launcher::AwaitHostComputes(launcher));
   for (const std::string& volume : std::vector(launcher.record().deployment.dynamodb.volumes)) {
     const absl::Status prepared = launcher::PrepareName(launcher, volume);
     const auto url = prepared.ok() ? launcher::ServeTables(launcher, volume) : prepared;
@@ -72,7 +73,7 @@ void ReportTroubles(const Session& session, const launcher::Launcher& launcher) 
 
 absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
                           const launcher::ClusterRequest& request) {
-  if (absl::Status plain = CheckNoLocalOptions(request); !plain.ok()) return plain;
+  RETURN_IF_ERROR(CheckNoLocalOptions(request));
   const auto servers = BringUpHosts(launcher);
   if (!servers.ok()) {
     ReportTroubles(session, launcher);

@@ -30,13 +30,12 @@ using launcher::SecretStore;
 absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher& launcher,
                                                         const Region& primary,
                                                         const launcher::SavedServer& theirs) {
-  const auto engine = launcher::EngineOf(theirs);
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(const auto engine, launcher::EngineOf(theirs));
   const std::string& volume = theirs.volume;
   const SecretStore own(launcher.dir().secrets_folder(), volume);
   const SecretStore source =
       primary.jobs.is_local() ? SecretStore(primary.jobs.dir()->secrets_folder(), volume) : own;
-  const auto revealed = source.Reveal(**engine, theirs.spec.options);
+  const auto revealed = source.Reveal(*engine, theirs.spec.options);
   if (revealed.ok() && *revealed == theirs.spec.options) return theirs.spec.options;
   if (!launcher::CommandsOf(launcher).stores_secrets) {
     std::cerr << "warning: server options that may hold a password are not copied to hosts; set "
@@ -56,8 +55,7 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
   const auto spec = launcher::FindServerSpec(launcher, volume);
   if (arguments.no_server || absl::IsNotFound(spec.status())) return std::nullopt;
   if (!spec.ok()) return spec.status();
-  const auto engine = launcher::EngineOf({.volume = volume, .spec = *spec});
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(const auto engine, launcher::EngineOf({.volume = volume, .spec = *spec}));
   launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .port = arguments.port};
   const bool is_down = launcher::HasServer(launcher.dir(), volume) &&  // on this machine
                        launcher.StateOf(volume) == launcher::ProcessState::kDown;
@@ -68,7 +66,7 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
     request.port = 0;
   }
   ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
-  return StartedServer{spec->engine, (*engine)->title, server.address, server.connect};
+  return StartedServer{spec->engine, engine->title, server.address, server.connect};
 }
 
 }  // namespace
@@ -80,9 +78,9 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
       theirs.ok() ? control::CheckOwnsSettings(primary.jobs.cluster(), volume, theirs->volume_id)
                   : theirs.status();
   if (!found.ok()) return absl::IsNotFound(found) ? absl::OkStatus() : found;
-  auto options = LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs});
-  if (!options.ok()) return options.status();
-  theirs->options = *std::move(options);
+  ASSIGN_OR_RETURN(auto options,
+                   LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs}));
+  theirs->options = std::move(options);
   theirs->origin.clear();  // these are volumes of the other cluster
   theirs->volume_id = theirs->cloning_from = {};
   ASSIGN_OR_RETURN(const auto scripts,
@@ -147,30 +145,27 @@ absl::StatusOr<bool> RemoteServer::RequestStop() {
 }
 
 absl::StatusOr<bool> RemoteServer::IsMounted() const {
-  const auto callers = control::ListCallers(region_.jobs.cluster(), process::Millis(2'000));
-  if (!callers.ok()) return callers.status();
-  return std::ranges::any_of(*callers, [this](const proto::Caller& caller) {
+  ASSIGN_OR_RETURN(const auto callers,
+                   control::ListCallers(region_.jobs.cluster(), process::Millis(2'000)));
+  return std::ranges::any_of(callers, [this](const proto::Caller& caller) {
     return caller.kind == proto::kMountCaller && caller.volume == volume_ && caller.connected;
   });
 }
 
 absl::Status RemoteServer::Stop() {
   constexpr process::Millis kTimeout{60'000};  // a supervisor kills its server after 30 s
-  const auto has_server = RequestStop();
-  if (!has_server.ok()) return has_server.status();
-  if (*has_server)
+  ASSIGN_OR_RETURN(const auto has_server, RequestStop());
+  if (has_server)
     region_.jobs.cluster().progress().say("stopping the server of " + region_.label());
-  if (*has_server && !region_.jobs.is_local()) {
-    absl::Status released = control::AwaitNoServer(region_.jobs.cluster(), volume_);
-    if (!released.ok()) return released;
+  if (has_server && !region_.jobs.is_local()) {
+    RETURN_IF_ERROR(control::AwaitNoServer(region_.jobs.cluster(), volume_));
   }
   const std::string where = absl::StrCat("volume ", volume_, " of ", region_.label());
   return process::WaitUntil(
       {where + " to be unmounted", kTimeout, "stop its server or mount there", Interrupted},
       [&]() -> absl::StatusOr<bool> {
-        const auto is_mounted = IsMounted();
-        if (!is_mounted.ok()) return is_mounted.status();
-        if (!*is_mounted || *has_server) return !*is_mounted;
+        ASSIGN_OR_RETURN(const auto is_mounted, IsMounted());
+        if (!is_mounted || has_server) return !is_mounted;
         return process::Refused(
             {where + " is mounted", "its unsynced writes would be lost", "unmount it there"});
       });

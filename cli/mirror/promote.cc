@@ -14,6 +14,7 @@
 #include "cli/target.h"
 #include "control/volume_role.h"
 #include "process/micros_since.h"
+#include "process/status_macros.h"
 #include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
@@ -53,10 +54,10 @@ absl::Status RefusePromotion(const Session& session, const quorum::Manifest& our
 // OK once the peer's volume is not a primary.
 absl::Status DemotePeer(const Session& session, const Region& local, const control::Peer& listed,
                         const std::string& volume) {
-  const auto peer = Region::Of(launcher::JobCluster::Open(listed, session.LauncherOptions()));
-  if (!peer.ok()) return peer.status();
+  ASSIGN_OR_RETURN(const auto peer,
+                   Region::Of(launcher::JobCluster::Open(listed, session.LauncherOptions())));
   return RetryIfRaced([&] {
-    const auto demoted = mirror::DemoteSuperseded(*local.site, *peer->site, volume);
+    const auto demoted = mirror::DemoteSuperseded(*local.site, *peer.site, volume);
     if (demoted.ok() && *demoted == mirror::Demotion::kImpossible) {
       return absl::InvalidArgumentError("it was recovered or created anew, so it is never demoted");
     }
@@ -100,9 +101,8 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
   if (!launcher.ok()) return launcher.status();
   const auto local =
       Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
-  const auto ours = local.ok() ? local->Inspect(volume) : local.status();
-  if (!ours.ok()) return ours.status();
-  const quorum::ReplicationState& state = ours->replication;
+  ASSIGN_OR_RETURN(const auto ours, local.ok() ? local->Inspect(volume) : local.status());
+  const quorum::ReplicationState& state = ours.replication;
   if (state.role == quorum::VolumeRole::kRestoring) return control::CheckPrimary(state, volume);
   if (state.is_default() || !state.is_readable()) {
     return process::Refused(
@@ -111,10 +111,10 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
          process::Command({"status"})});
   }
   // A damaged or copied job must not prevent a promotion.
-  const auto spec = local->Peers(*ours);
+  const auto spec = local->Peers(ours);
   WarnThat("the old primary is not known", spec.status());
   const std::vector<control::Peer> peers = spec.value_or(control::MirrorSpec()).peers;
-  if (!state.is_primary() && !arguments.force) return RefusePromotion(session, *ours, peers);
+  if (!state.is_primary() && !arguments.force) return RefusePromotion(session, ours, peers);
 
   absl::StatusOr<std::optional<quorum::LogPosition>> position;
   const absl::Status promoted = RetryIfRaced([&] {
@@ -142,9 +142,8 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
   if (session.json) session.Add("took_us", process::MicrosSince(began));
   if (server.ok()) ShowServer(session, *server);
   ShowWhatIsMissing(session, *local, volume);
-  const auto undemoted = DemotePeers(session, *local, peers, volume);
-  if (!undemoted.ok()) return undemoted.status();
-  if (session.json) session.Add("undemoted", *undemoted);
+  ASSIGN_OR_RETURN(const auto undemoted, DemotePeers(session, *local, peers, volume));
+  if (session.json) session.Add("undemoted", undemoted);
   return server.status();
 }
 

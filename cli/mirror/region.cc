@@ -10,15 +10,15 @@
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 
 absl::StatusOr<Region> Region::Of(absl::StatusOr<launcher::JobCluster> jobs,
                                   const std::stop_token& stop) {
   if (!jobs.ok()) return jobs.status();
-  auto site = jobs->ConnectSite(stop);
-  if (!site.ok()) return site.status();
-  return Region{*std::move(jobs), *std::move(site)};
+  ASSIGN_OR_RETURN(auto site, jobs->ConnectSite(stop));
+  return Region{*std::move(jobs), std::move(site)};
 }
 
 absl::StatusOr<quorum::Manifest> Region::Inspect(const std::string& volume) const {
@@ -54,9 +54,9 @@ absl::Status Region::Pair(const quorum::Manifest& volume, const control::Peer& p
   control::MirrorSpec after = *before;
   after.PutFirst(peer);
   if (after != *before) {
-    const auto registered =
-        jobs.Register({.volume = volume.name, .timeline = volume.timeline, .work = after});
-    if (!registered.ok()) return registered.status();
+    RETURN_IF_ERROR(
+        jobs.Register({.volume = volume.name, .timeline = volume.timeline, .work = after})
+            .status());
   }
   return jobs.dir() == nullptr ? absl::OkStatus() : jobs.EnsureRunning(MirrorJob(volume.name));
 }

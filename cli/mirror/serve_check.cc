@@ -7,6 +7,7 @@
 #include "cli/mirror/region.h"
 #include "control/volume_role.h"
 #include "launcher/jobs/host_files.h"
+#include "process/status_macros.h"
 #include "replication/core/roles.h"
 #include "replication/follow/grpc/grpc_site.h"
 #include "replication/mirror/role_changes.h"
@@ -23,10 +24,9 @@ absl::StatusOr<std::unique_ptr<follow::Site>> ConnectToPeer(const control::Peer&
     const auto cluster = launcher::JobCluster::Open(peer, {});
     return cluster.ok() ? cluster->ConnectSite(stop) : cluster.status();
   }
-  auto nodes = topology::LoadTopology(peer.path);
-  if (!nodes.ok()) return nodes.status();
-  nodes->tls_dir = peer.tls_dir;
-  return follow::ConnectSite(*nodes, Duration::Seconds(3), stop);
+  ASSIGN_OR_RETURN(auto nodes, topology::LoadTopology(peer.path));
+  nodes.tls_dir = peer.tls_dir;
+  return follow::ConnectSite(nodes, Duration::Seconds(3), stop);
 }
 
 }  // namespace

@@ -110,9 +110,9 @@ absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Regio
   constexpr std::chrono::seconds kMayFailFor{30};
   compute::OpenOptions read_only;
   read_only.read_only = true;
-  auto snapshot = follow::OpenVolume(*source.site, primary.name, primary.timeline, read_only);
-  if (!snapshot.ok()) return snapshot.status();
-  const Lsn goal = std::exchange(*snapshot, nullptr)->vdl();
+  ASSIGN_OR_RETURN(auto snapshot,
+                   follow::OpenVolume(*source.site, primary.name, primary.timeline, read_only));
+  const Lsn goal = std::exchange(snapshot, nullptr)->vdl();
   Progress progress("copying", "pages", session.progress);
   Clock::time_point worked = Clock::now();
   const auto is_done = [&](const control::JobReport& report) -> absl::StatusOr<bool> {
@@ -161,54 +161,48 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
   const std::string& volume = arguments.volume;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  const auto local =
-      Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
-  if (!local.ok()) return local.status();
+  ASSIGN_OR_RETURN(const auto local, Region::Of(launcher::JobCluster::Open(
+                                         session.dir, "", session.LauncherOptions())));
   RETURN_IF_ERROR(launcher::PrepareName(*launcher, volume));
-  const auto source = OpenSource(session, *local, arguments);
-  if (!source.ok()) return source.status();
-  const auto server = control::ServerRegister(source->jobs.cluster(), volume).Read();
+  ASSIGN_OR_RETURN(const auto source, OpenSource(session, local, arguments));
+  const auto server = control::ServerRegister(source.jobs.cluster(), volume).Read();
   if (server.ok() && server->shard.exists()) {
     return process::Refused({"volume " + volume + " is a shard",
                              "a Redis Cluster cannot be mirrored",
                              process::Command({"backup", "start", server->shard.group, "URL"})});
   }
-  const auto primary = source->Inspect(volume);
-  if (!primary.ok()) return primary.status();
-  absl::Status alone = CheckNoOtherPrimary(*local, *source, *primary, arguments);
-  if (!alone.ok()) return alone;
+  ASSIGN_OR_RETURN(const auto primary, source.Inspect(volume));
+  RETURN_IF_ERROR(CheckNoOtherPrimary(local, source, primary, arguments));
 
   std::optional<InterruptMessage> message("interrupted; run the command again to continue");
-  const auto started = MakeMirror(*local, *source, volume);
-  if (!started.ok()) return started.status();
-  if (session.json) session.Print({{"volume", volume}, {"source", source->label()}});
-  if (started->clone) {
-    if (session.json) session.Add("clone", *started->clone);
+  ASSIGN_OR_RETURN(const auto started, MakeMirror(local, source, volume));
+  if (session.json) session.Print({{"volume", volume}, {"source", source.label()}});
+  if (started.clone) {
+    if (session.json) session.Add("clone", *started.clone);
     session.Say(
-        absl::StrCat("what only ", local->label(), " had is kept as clone ", *started->clone));
+        absl::StrCat("what only ", local.label(), " had is kept as clone ", *started.clone));
   }
-  if (started->clone) RETURN_IF_ERROR(CopyProtection(*local, volume, *local, *started->clone));
-  RETURN_IF_ERROR(CopyProtection(*source, volume, *local, volume));
-  absl::Status status = RetireServer(*launcher, volume, started->clone);
-  if (status.ok()) status = CopyServerSettings(*launcher, *source, volume);
+  if (started.clone) RETURN_IF_ERROR(CopyProtection(local, volume, local, *started.clone));
+  RETURN_IF_ERROR(CopyProtection(source, volume, local, volume));
+  absl::Status status = RetireServer(*launcher, volume, started.clone);
+  if (status.ok()) status = CopyServerSettings(*launcher, source, volume);
   if (!status.ok()) return status;
-  const auto ours = local->Inspect(volume);
-  if (!ours.ok()) return ours.status();
-  if (const absl::Status paired = source->Pair(*primary, local->jobs.AsPeer()); !paired.ok()) {
-    WarnThat(source->label() + " may not notice a promotion, and cannot follow after a switch",
+  ASSIGN_OR_RETURN(const auto ours, local.Inspect(volume));
+  if (const absl::Status paired = source.Pair(primary, local.jobs.AsPeer()); !paired.ok()) {
+    WarnThat(source.label() + " may not notice a promotion, and cannot follow after a switch",
              paired);
   }
-  if (status = local->Pair(*ours, source->jobs.AsPeer()); !status.ok()) return status;
+  if (status = local.Pair(ours, source.jobs.AsPeer()); !status.ok()) return status;
 
   std::optional<control::JobReport> report;
   if (!arguments.no_wait) {
     const std::string continues = "interrupted; the mirror continues in the background";
     message.emplace(continues);
-    auto copied = AwaitCopy(session, *local, *source, *primary);
+    auto copied = AwaitCopy(session, local, source, primary);
     if (!copied.ok()) return Interrupted() ? absl::CancelledError(continues) : copied.status();
     report = *std::move(copied);
   }
-  ShowMirror(session, volume, source->label(), report, started->created || started->clone);
+  ShowMirror(session, volume, source.label(), report, started.created || started.clone);
   return absl::OkStatus();
 }
 

@@ -15,6 +15,7 @@
 #include "cli/target.h"
 #include "control/volume_role.h"
 #include "process/micros_since.h"
+#include "process/status_macros.h"
 #include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
@@ -49,20 +50,19 @@ class SwitchRun {
 
  private:
   absl::Status Prepare(launcher::Launcher& launcher, const quorum::Manifest& ours) {
-    const auto theirs = old_.Inspect(volume_);
-    if (!theirs.ok()) return theirs.status();
-    if (const auto step = mirror::NextSwitchStep(ours, *theirs); !step.ok()) {
+    ASSIGN_OR_RETURN(const auto theirs, old_.Inspect(volume_));
+    if (const auto step = mirror::NextSwitchStep(ours, theirs); !step.ok()) {
       return process::Refused({absl::StrCat("cannot switch from ", old_.label()),
                                ReasonOf(step.status()), process::Command({"status"})});
     }
-    SetInterruptMessage(theirs->replication.is_primary());
+    SetInterruptMessage(theirs.replication.is_primary());
     absl::Status status = local_.jobs.EnsureRunning(MirrorJob(volume_));
     // The interrupted switch that demoted it may have resumed its server.
-    if (status.ok() && !theirs->replication.is_primary()) status = server_.RequestStop().status();
+    if (status.ok() && !theirs.replication.is_primary()) status = server_.RequestStop().status();
     if (status.ok()) status = CopyProtection(old_, volume_, local_, volume_);
     if (status.ok()) status = CopyServerSettings(launcher, old_, volume_);
     if (!status.ok()) return status;
-    const absl::Status paired = old_.Pair(*theirs, local_.jobs.AsPeer());
+    const absl::Status paired = old_.Pair(theirs, local_.jobs.AsPeer());
     old_will_follow_ = paired.ok();
     WarnThat(old_.label() + " will not follow this cluster yet", paired);
     return absl::OkStatus();
@@ -149,13 +149,12 @@ absl::StatusOr<Region> OpenOldPrimary(const Session& session, const Region& loca
   if (ours.replication.role != quorum::VolumeRole::kMirror) {
     return control::CheckPrimary(ours.replication, volume);
   }
-  const auto spec = local.Peers(ours);
-  if (!spec.ok()) return spec.status();
-  if (spec->peers.empty()) {
+  ASSIGN_OR_RETURN(const auto spec, local.Peers(ours));
+  if (spec.peers.empty()) {
     return process::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
                              process::Command({"mirror", "start", volume, "--from", "PATH"})});
   }
-  const control::Peer& peer = spec->peers.front();
+  const control::Peer& peer = spec.peers.front();
   auto old = Region::Of(launcher::JobCluster::Open(peer, session.LauncherOptions()));
   if (old.ok()) return old;
   return process::Failed(old.status().code(),
@@ -168,22 +167,20 @@ absl::StatusOr<Region> OpenOldPrimary(const Session& session, const Region& loca
 
 absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& arguments) {
   const std::string& volume = arguments.volume;
-  const auto timeout_ms = ParseWindow(arguments.timeout);
-  if (!timeout_ms.ok()) return timeout_ms.status();
+  ASSIGN_OR_RETURN(const auto timeout_ms, ParseWindow(arguments.timeout));
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   const auto local =
       Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
-  const auto ours = local.ok() ? local->Inspect(volume) : local.status();
-  if (!ours.ok()) return ours.status();
+  ASSIGN_OR_RETURN(const auto ours, local.ok() ? local->Inspect(volume) : local.status());
 
   std::string outcome = local->label() + " is the primary already";
   auto stopped_at = std::chrono::steady_clock::now();
-  if (ours->replication.is_default()) {
+  if (ours.replication.is_default()) {
     return process::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
                              "run the switch in the mirror's cluster"});
   }
-  if (ours->replication.is_primary()) {
+  if (ours.replication.is_primary()) {
     // On a primary it only confirms the role, which an interrupted switch may have left undecided.
     const absl::Status confirmed = mirror::Switch(*local->site, *local->site, volume, {});
     if (!confirmed.ok()) {
@@ -191,28 +188,26 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
                                                 process::Command({"mirror", "switch", volume})});
     }
   } else {
-    const auto old = OpenOldPrimary(session, *local, *ours);
-    if (!old.ok()) return old.status();
-    const Duration timeout = Duration::Millis(*timeout_ms);
-    SwitchRun run(session, *local, *old, volume, timeout);
-    if (absl::Status status = run.Run(*launcher, *ours); !status.ok()) return status;
+    ASSIGN_OR_RETURN(const auto old, OpenOldPrimary(session, *local, ours));
+    const Duration timeout = Duration::Millis(timeout_ms);
+    SwitchRun run(session, *local, old, volume, timeout);
+    RETURN_IF_ERROR(run.Run(*launcher, ours));
     stopped_at = run.stopped_at();
-    outcome = absl::StrCat(local->label(), " is the primary, and ", old->label(),
+    outcome = absl::StrCat(local->label(), " is the primary, and ", old.label(),
                            run.old_will_follow() ? " follows it" : " does not follow it yet",
                            ". Nothing was lost");
   }
-  const auto server = StartPrimaryServer(*launcher, arguments, local->label());
-  if (!server.ok()) return server.status();
+  ASSIGN_OR_RETURN(const auto server, StartPrimaryServer(*launcher, arguments, local->label()));
   const uint64_t took_us = process::MicrosSince(stopped_at);
-  const bool has_switched = !ours->replication.is_primary();
+  const bool has_switched = !ours.replication.is_primary();
   if (session.json) {
     session.Print({{"volume", volume}, {"switched", has_switched}, {"took_us", took_us}});
   }
-  if (*server && has_switched) {
-    absl::StrAppend(&outcome, "; ", (*server)->title, " serves after ", Micros(took_us));
+  if (server && has_switched) {
+    absl::StrAppend(&outcome, "; ", server->title, " serves after ", Micros(took_us));
   }
   session.Say(outcome);
-  ShowServer(session, *server);
+  ShowServer(session, server);
   ShowWhatIsMissing(session, *local, volume);
   return absl::OkStatus();
 }

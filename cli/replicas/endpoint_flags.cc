@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/target.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -56,14 +57,12 @@ absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags&
   if (flags.pause_after == "never") {
     change.pause_after_ms = 0;
   } else if (flags.pause_after) {
-    const auto ms = ParsePeriodFlag("--pause-after", *flags.pause_after);
-    if (!ms.ok()) return ms.status();
-    change.pause_after_ms = *ms;
+    ASSIGN_OR_RETURN(const auto ms, ParsePeriodFlag("--pause-after", *flags.pause_after));
+    change.pause_after_ms = ms;
   }
   if (flags.max_lag) {
-    const auto ms = ParsePeriodFlag("--max-lag", *flags.max_lag);
-    if (!ms.ok()) return ms.status();
-    change.max_lag_ms = *ms;
+    ASSIGN_OR_RETURN(const auto ms, ParsePeriodFlag("--max-lag", *flags.max_lag));
+    change.max_lag_ms = ms;
   }
   return change;
 }

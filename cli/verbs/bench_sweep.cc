@@ -11,6 +11,7 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,16 +29,14 @@ struct SweepFlags {
 };
 
 absl::StatusOr<Duration> SweepDelay(const std::string& option, const std::string& text) {
-  const auto delay = ParseDurationOption(option, text, absl::ZeroDuration(), kLongestSweepDelay);
-  if (!delay.ok()) return delay.status();
-  return Duration::Micros(absl::ToInt64Microseconds(*delay));
+  ASSIGN_OR_RETURN(const auto delay,
+                   ParseDurationOption(option, text, absl::ZeroDuration(), kLongestSweepDelay));
+  return Duration::Micros(absl::ToInt64Microseconds(delay));
 }
 
 absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
-  const auto distance = SweepDelay("--distance", flags.distance);
-  if (!distance.ok()) return distance.status();
-  const auto disk = SweepDelay("--disk", flags.disk);
-  if (!disk.ok()) return disk.status();
+  ASSIGN_OR_RETURN(const auto distance, SweepDelay("--distance", flags.distance));
+  ASSIGN_OR_RETURN(const auto disk, SweepDelay("--disk", flags.disk));
   const bool usable =  // false for NaN
       flags.seconds / flags.rounds >= kShortestSliceSeconds && flags.seconds <= kLongestCellSeconds;
   if (!usable) {
@@ -52,8 +51,8 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
   return sweep::SweepOptions{
       .cell = Duration::Micros(absl::ToInt64Microseconds(absl::Seconds(flags.seconds))),
       .rounds = flags.rounds,
-      .distance = *distance,
-      .disk = *disk};
+      .distance = distance,
+      .disk = disk};
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "launcher/look.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -47,8 +48,8 @@ absl::StatusOr<std::unique_ptr<console::Console>> Start(const Session& session,
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (const std::string& volume = options.watched.volume; !volume.empty()) {
-    if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
-    if (absl::Status exists = CheckExists(*launcher, volume); !exists.ok()) return exists;
+    RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
+    RETURN_IF_ERROR(CheckExists(*launcher, volume));
   }
   int port = options.port.value_or(0);
   const int block = launcher->record().port_block;
@@ -76,7 +77,7 @@ absl::Status AwaitEnd(launcher::ClusterDir dir) {
   for (ino_t seen = file_id(); !Interrupted();) {
     poll(nullptr, 0, kNoticeInterruptMillis);  // a signal ends it
     if (file_id() == seen) continue;
-    if (absl::Status still_there = dir.Reload(); !still_there.ok()) return still_there;
+    RETURN_IF_ERROR(dir.Reload());
     seen = file_id();
   }
   return absl::OkStatus();
@@ -85,22 +86,21 @@ absl::Status AwaitEnd(launcher::ClusterDir dir) {
 absl::Status RunConsole(const Session& session, const ConsoleOptions& options) {
   const auto console = Start(session, options);
   if (!console.ok()) return console.status();
-  auto dir = launcher::ClusterDir::Open(session.dir);
-  if (!dir.ok()) return dir.status();
+  ASSIGN_OR_RETURN(auto dir, launcher::ClusterDir::Open(session.dir));
   if (session.json) {
     session.Print({{"url", (*console)->Url()}});
     session.Flush();
   }
   session.Say(absl::StrCat(
       "The console is at  ", (*console)->Url(), "\nAnyone with this URL can ",
-      dir->record().on_hosts() ? "backtrack the cluster's volumes" : "stop the cluster's processes",
+      dir.record().on_hosts() ? "backtrack the cluster's volumes" : "stop the cluster's processes",
       ". Press Ctrl-C to exit."));
   // Whoever has no desktop opens the printed address elsewhere.
   absl::StatusOr<console::BrowserPage> browser = absl::CancelledError("not wanted");
   if (!options.no_browser && session.colour) {
     browser = console::BrowserPage::Open((*console)->Url(), session.dir);
   }
-  return AwaitEnd(*std::move(dir));
+  return AwaitEnd(std::move(dir));
 }
 
 }  // namespace

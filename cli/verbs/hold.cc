@@ -7,6 +7,7 @@
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -31,26 +32,20 @@ absl::StatusOr<int64_t> HoldMillis(const HoldOptions& options) {
 }
 
 absl::Status RunHold(const Session& session, const HoldOptions& options) {
-  const auto ms = HoldMillis(options);
-  if (!ms.ok()) return ms.status();
-  const auto cluster = LockCluster(session);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto ms, HoldMillis(options));
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(session));
   const std::string& node = options.node;
-  if (absl::Status known = control::CheckIsNode(cluster->launcher->cluster(), node); !known.ok()) {
-    return known;
-  }
-  auto repairs = control::Repairs::Connect(cluster->launcher->cluster());
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  if (options.cancel && now->health.nodes.at(NodeId(node)).held <= Duration()) {
+  RETURN_IF_ERROR(control::CheckIsNode(cluster.launcher->cluster(), node));
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(cluster.launcher->cluster()));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
+  if (options.cancel && now.health.nodes.at(NodeId(node)).held <= Duration()) {
     return process::Failed(absl::StatusCode::kNotFound,
                            {absl::StrCat("nothing to cancel: ", node, " is not held"), "",
                             process::Command({"status"})});
   }
-  const CommitTime until(options.cancel ? 0 : now->view.time.value() + *ms * 1'000);
+  const CommitTime until(options.cancel ? 0 : now.view.time.value() + ms * 1'000);
   if (!options.dry_run) {
-    if (absl::Status held = control::Hold(*repairs, node, until); !held.ok()) return held;
+    RETURN_IF_ERROR(control::Hold(repairs, node, until));
   }
   nlohmann::ordered_json json = {
       {"action", "hold"}, {"node", node}, {"held_until", nullptr}, {"dry_run", options.dry_run}};

@@ -14,6 +14,7 @@
 #include "process/cache_flags.h"
 #include "process/messages/explain.h"
 #include "process/mount_table.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -32,26 +33,23 @@ struct MountOptions {
 absl::Status RunMount(const Session& session, const MountOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto spec = ParseMountTarget(*launcher, options.volume, options.at);
-  if (!spec.ok()) return spec.status();
-  spec->folder = options.folder;
-  spec->force = options.force;
-  spec->use_reserve = options.use_reserve;
-  spec->cache = options.cache;
-  auto lock = launcher->Lock();
-  if (!lock.ok()) return lock.status();
-  const auto mounted = launcher::StartMount(*launcher, *spec);
-  if (!mounted.ok()) return mounted.status();
+  ASSIGN_OR_RETURN(auto spec, ParseMountTarget(*launcher, options.volume, options.at));
+  spec.folder = options.folder;
+  spec.force = options.force;
+  spec.use_reserve = options.use_reserve;
+  spec.cache = options.cache;
+  RETURN_IF_ERROR(launcher->Lock().status());
+  ASSIGN_OR_RETURN(const auto mounted, launcher::StartMount(*launcher, spec));
   if (session.json) {
-    session.Print({{"name", mounted->name},
-                   {"mounted_at", mounted->folder},
-                   {"pid", mounted->process.pid},
-                   {"read_only", spec->at.has_value()}});
+    session.Print({{"name", mounted.name},
+                   {"mounted_at", mounted.folder},
+                   {"pid", mounted.process.pid},
+                   {"read_only", spec.at.has_value()}});
     return absl::OkStatus();
   }
-  std::cout << "volume " << mounted->name << " is mounted at " << mounted->folder
-            << (spec->at ? ", read-only" : "") << " (pid " << mounted->process.pid
-            << ").  Next: " << process::Command({"umount", mounted->name}) << std::endl;
+  std::cout << "volume " << mounted.name << " is mounted at " << mounted.folder
+            << (spec.at ? ", read-only" : "") << " (pid " << mounted.process.pid
+            << ").  Next: " << process::Command({"umount", mounted.name}) << std::endl;
   return absl::OkStatus();
 }
 
@@ -89,15 +87,12 @@ absl::Status RunUmount(const Session& session, const std::string& name) {
     if (stopped.ok() && session.json) session.Print({{"unmounted", served->name}});
     return stopped;
   }
-  auto lock = launcher->Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher->Lock().status());
   const auto mount = launcher::FindMount(launcher->dir(), name);
   if (mount.has_value()) {
-    if (absl::Status stopped = launcher::StopMount(*launcher, *mount); !stopped.ok()) {
-      return stopped;
-    }
+    RETURN_IF_ERROR(launcher::StopMount(*launcher, *mount));
   } else {
-    if (absl::Status gone = ClearDeadMount(launcher->dir(), name); !gone.ok()) return gone;
+    RETURN_IF_ERROR(ClearDeadMount(launcher->dir(), name));
     session.Say(absl::StrCat(name, " was a stale mount point and has been cleared"));
   }
   if (session.json) session.Print({{"unmounted", mount ? mount->name : name}});

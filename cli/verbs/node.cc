@@ -9,6 +9,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/repair/added_nodes.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -30,18 +31,16 @@ void PrintNode(const Session& session, const char* action, const launcher::NodeR
 }
 
 absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
-  const auto cluster = LockCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  launcher::Launcher& launcher = *cluster->launcher;
-  const auto node = launcher::PlanNode(launcher, options.id, options.az);
-  if (!node.ok()) return node.status();
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(session));
+  launcher::Launcher& launcher = *cluster.launcher;
+  ASSIGN_OR_RETURN(const auto node, launcher::PlanNode(launcher, options.id, options.az));
   if (const auto up = control::Repairs::Connect(launcher.cluster()); !up.ok()) return up.status();
   if (!options.flags.dry_run) {
-    if (absl::Status added = launcher::AddNode(launcher, *node); !added.ok()) return added;
+    RETURN_IF_ERROR(launcher::AddNode(launcher, node));
   }
-  PrintNode(session, "add", *node, options.flags.dry_run);
-  session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node->id, " in AZ ",
-                           node->az, " at ", node->address,
+  PrintNode(session, "add", node, options.flags.dry_run);
+  session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node.id, " in AZ ",
+                           node.az, " at ", node.address,
                            ".  New PGs and repairs can use it.  To move existing segments there: ",
                            process::Command({"node", "spread"})));
   return absl::OkStatus();
@@ -52,18 +51,13 @@ absl::Status RunNodeDrain(const Session& session, const NodeOptions& options) {
 }
 
 absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
-  const auto cluster = LockCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  launcher::Launcher& launcher = *cluster->launcher;
-  if (absl::Status known = control::CheckIsNode(launcher.cluster(), options.id); !known.ok()) {
-    return known;
-  }
+  ASSIGN_OR_RETURN(const auto cluster, LockCluster(session));
+  launcher::Launcher& launcher = *cluster.launcher;
+  RETURN_IF_ERROR(control::CheckIsNode(launcher.cluster(), options.id));
   const launcher::NodeRecord node = *launcher.record().FindNode(options.id);
-  auto repairs = control::Repairs::Connect(launcher.cluster());
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  if (absl::Status free = launcher::CheckRemovable(*now, node); !free.ok()) return free;
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(launcher.cluster()));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
+  RETURN_IF_ERROR(launcher::CheckRemovable(now, node));
   PrintNode(session, "remove", node, options.flags.dry_run);
   if (launcher.record().on_hosts()) {
     if (options.flags.dry_run) {
@@ -71,18 +65,18 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
       return absl::OkStatus();
     }
     const absl::Status removed = RemoveHostedNode(session, launcher, node.id);
-    return removed.ok() ? control::ForgetOrders(*repairs, node.id) : removed;
+    return removed.ok() ? control::ForgetOrders(repairs, node.id) : removed;
   }
   if (options.flags.dry_run) {
     session.Say(
         absl::StrCat("would stop ", node.id, " and delete its directory: it holds no segments"));
     return absl::OkStatus();
   }
-  if (absl::Status removed = launcher::RemoveNode(launcher, node.id); !removed.ok()) return removed;
+  RETURN_IF_ERROR(launcher::RemoveNode(launcher, node.id));
   NoteRemoved(session, launcher, node.id);
   session.Say(absl::StrCat("removed ", node.id, ", and deleted its directory"));
   // A later node of this id would be drained from its start.
-  return control::ForgetOrders(*repairs, node.id);
+  return control::ForgetOrders(repairs, node.id);
 }
 
 }  // namespace

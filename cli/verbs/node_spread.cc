@@ -12,6 +12,7 @@
 #include "compute/repair/core/segment_balance.h"
 #include "control/repair/spreading.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -90,19 +91,16 @@ absl::Status FollowSpreading(const Session& session, control::Repairs& repairs,
 }  // namespace
 
 absl::Status RunSpread(const Session& session, const RepairFlags& flags) {
-  auto cluster = LockCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  launcher::Launcher& launcher = *cluster->launcher;
+  ASSIGN_OR_RETURN(auto cluster, LockCluster(session));
+  launcher::Launcher& launcher = *cluster.launcher;
   if (session.json) session.Print({{"action", "spread"}, {"dry_run", flags.dry_run}});
-  if (flags.cancel) return RunSpreadCancel(session, *cluster, flags);
+  if (flags.cancel) return RunSpreadCancel(session, cluster, flags);
 
-  auto repairs = control::Repairs::Connect(launcher.cluster());
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  const control::SpreadPlan plan = control::PlanSpreading(launcher.cluster(), *now);
-  PrintSpreadPlan(session, *now, plan, launcher.record());
-  if (plan.cost.pgs == 0 && (flags.dry_run || !now->view.spread.has_value())) {
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(launcher.cluster()));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
+  const control::SpreadPlan plan = control::PlanSpreading(launcher.cluster(), now);
+  PrintSpreadPlan(session, now, plan, launcher.record());
+  if (plan.cost.pgs == 0 && (flags.dry_run || !now.view.spread.has_value())) {
     if (session.json) session.Add("finished", true);
     ReportSpreadResult(session, plan.without_space);
     return absl::OkStatus();
@@ -116,12 +114,10 @@ absl::Status RunSpread(const Session& session, const RepairFlags& flags) {
     return absl::OkStatus();
   }
   if (!plan.cost.impossible.ok()) return plan.cost.impossible;
-  if (absl::Status started = control::StartSpreading(*repairs, plan.nodes); !started.ok()) {
-    return started;
-  }
-  cluster->lock.reset();
+  RETURN_IF_ERROR(control::StartSpreading(repairs, plan.nodes));
+  cluster.lock.reset();
   session.Say("moving " + moves);
-  if (!flags.no_wait) return FollowSpreading(session, *repairs, plan);
+  if (!flags.no_wait) return FollowSpreading(session, repairs, plan);
   if (session.json) session.Add("finished", false);
   session.Say("spreading continues while a compute runs.  Watch it: " +
               process::Command({"status", "--watch"}));

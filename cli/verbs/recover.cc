@@ -22,6 +22,7 @@
 #include "launcher/recovery/hosts_guard.h"
 #include "launcher/recovery/local_recovery.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -187,9 +188,8 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
                                               const launcher::StoredPlans& stored) {
   using Step = RecoveryChoice::Step;
   if (const auto& plan = stored.unfinished ? stored.unfinished : stored.rebuilding) {
-    const auto can = launcher::CanResume(launcher, *plan);
-    if (!can.ok()) return can.status();
-    if (*can) return RecoveryChoice{stored.unfinished ? Step::kReconfigure : Step::kFinish, *plan};
+    ASSIGN_OR_RETURN(const auto can, launcher::CanResume(launcher, *plan));
+    if (can) return RecoveryChoice{stored.unfinished ? Step::kReconfigure : Step::kFinish, *plan};
   }
   const launcher::ClusterRecord& record = launcher.record();
   const bool runs = std::ranges::any_of(record.nodes, [&](const launcher::NodeRecord& node) {
@@ -201,9 +201,8 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
                              process::Command({"up"})});
   }
   const control::WriterPositions writers = launcher::AskWriters(launcher);
-  auto plan = launcher::PlanRecovery(launcher, writers, stored.unfinished);
-  if (!plan.ok()) return plan.status();
-  if (plan->quorum_lost) return RecoveryChoice{Step::kBegin, *std::move(plan), writers};
+  ASSIGN_OR_RETURN(auto plan, launcher::PlanRecovery(launcher, writers, stored.unfinished));
+  if (plan.quorum_lost) return RecoveryChoice{Step::kBegin, std::move(plan), writers};
   if (stored.rebuilding) return RecoveryChoice{Step::kFinish, *stored.rebuilding};
   return RecoveryChoice{Step::kOnlyPages, {}};
 }
@@ -238,9 +237,9 @@ absl::Status GetConsentForPages(const Session& session, const RecoverOptions& op
 
 absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& options,
                               launcher::Launcher& launcher) {
-  const auto lost = ShowLostPages(session, launcher, launcher::ScanScope::kDamagedVolumes);
-  if (!lost.ok()) return lost.status();
-  if (lost->empty()) {
+  ASSIGN_OR_RETURN(const auto lost,
+                   ShowLostPages(session, launcher, launcher::ScanScope::kDamagedVolumes));
+  if (lost.empty()) {
     return process::Refused({"no quorum is lost, so nothing was changed",
                              "an ordinary repair replaces lost disks, and loses nothing",
                              process::Command({"status"})});
@@ -250,9 +249,9 @@ absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& opti
     session.Say("To store zeros in lost pages:  " + process::Command({"recover", "--unsafe"}));
     return absl::OkStatus();
   }
-  absl::Status status = GetConsentForPages(session, options, *lost);
+  absl::Status status = GetConsentForPages(session, options, lost);
   if (!status.ok()) return status;
-  status = ZeroLostPages(session, launcher, *lost);
+  status = ZeroLostPages(session, launcher, lost);
   if (options.unsafe) status.Update(ResumeService(session, launcher));
   return status;
 }
@@ -260,23 +259,22 @@ absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& opti
 absl::Status RecoverPages(const Session& session, const RecoverOptions& options,
                           launcher::Launcher& launcher, const control::Plan& plan) {
   using launcher::ScanScope;
-  const auto lost = ShowLostPages(
-      session, launcher, plan.IsUnsafe() ? ScanScope::kAllVolumes : ScanScope::kDamagedVolumes);
-  if (!lost.ok()) return lost.status();
-  if (GetConsentForPages(session, options, *lost).ok())
-    return ZeroLostPages(session, launcher, *lost);
+  ASSIGN_OR_RETURN(const auto lost, ShowLostPages(session, launcher,
+                                                  plan.IsUnsafe() ? ScanScope::kAllVolumes
+                                                                  : ScanScope::kDamagedVolumes));
+  if (GetConsentForPages(session, options, lost).ok())
+    return ZeroLostPages(session, launcher, lost);
   return process::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
 }
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
                                                       launcher::Launcher& launcher) {
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher.Lock().status());
   auto stored = launcher::ReadStoredPlans(launcher.dir());
   if (!stored.ok()) return stored;
   if (const auto& plan = stored->unfinished ? stored->unfinished : stored->rebuilding) {
     session.Say("resuming the recovery that was confirmed earlier");
-    if (absl::Status up = launcher::StartPlannedNodes(launcher, *plan); !up.ok()) return up;
+    RETURN_IF_ERROR(launcher::StartPlannedNodes(launcher, *plan));
   }
   return stored;
 }
@@ -287,37 +285,32 @@ absl::StatusOr<std::optional<control::Plan>> RecoverCluster(const Session& sessi
                                                             const RecoverOptions& options,
                                                             launcher::Launcher& launcher,
                                                             const launcher::ShowProgress& show) {
-  const auto stored = PrepareToResume(session, launcher);
-  if (!stored.ok()) return stored.status();
+  ASSIGN_OR_RETURN(const auto stored, PrepareToResume(session, launcher));
   const size_t nodes = launcher.record().nodes.size();
   const uint64_t cluster = launcher.record().cluster;
-  const auto choice = ChooseRecovery(launcher, *stored);
-  if (!choice.ok()) return choice.status();
-  if (choice->step == RecoveryChoice::Step::kOnlyPages) return std::nullopt;
-  if (choice->step == RecoveryChoice::Step::kFinish) return choice->plan;
-  if (choice->step == RecoveryChoice::Step::kBegin) {
-    ShowRecoveryPlan(session, launcher, choice->plan, false);
+  ASSIGN_OR_RETURN(const auto choice, ChooseRecovery(launcher, stored));
+  if (choice.step == RecoveryChoice::Step::kOnlyPages) return std::nullopt;
+  if (choice.step == RecoveryChoice::Step::kFinish) return choice.plan;
+  if (choice.step == RecoveryChoice::Step::kBegin) {
+    ShowRecoveryPlan(session, launcher, choice.plan, false);
     if (launcher.record().on_hosts()) {
-      absl::Status ready = launcher::CheckHostNodesRun(choice->plan);
+      absl::Status ready = launcher::CheckHostNodesRun(choice.plan);
       if (ready.ok()) ready = launcher::CheckHostWritersStopped(launcher);
       if (!ready.ok()) return ready;
     }
-    if (absl::Status consent = GetConsent(session, options, choice->plan); !consent.ok())
-      return consent;
+    RETURN_IF_ERROR(GetConsent(session, options, choice.plan));
     session.Take();
   }
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  const auto now = launcher::ReadStoredPlans(launcher.dir());
-  if (!now.ok()) return now.status();
-  if (now->unfinished != stored->unfinished || launcher.record().cluster != cluster ||
+  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto now, launcher::ReadStoredPlans(launcher.dir()));
+  if (now.unfinished != stored.unfinished || launcher.record().cluster != cluster ||
       launcher.record().nodes.size() != nodes) {
     return process::Refused(
         {"another command changed the cluster first", "", process::Command({"status"})});
   }
-  absl::StatusOr<control::Plan> plan = choice->plan;
-  if (choice->step == RecoveryChoice::Step::kBegin) {
-    plan = launcher::BeginRecovery(launcher, choice->plan, choice->writers, stored->unfinished);
+  absl::StatusOr<control::Plan> plan = choice.plan;
+  if (choice.step == RecoveryChoice::Step::kBegin) {
+    plan = launcher::BeginRecovery(launcher, choice.plan, choice.writers, stored.unfinished);
   }
   if (!plan.ok()) return plan;
   return launcher::ReconfigureCluster(launcher, *std::move(plan), show);
@@ -325,23 +318,22 @@ absl::StatusOr<std::optional<control::Plan>> RecoverCluster(const Session& sessi
 
 absl::Status ShowDryRecovery(const Session& session, const RecoverOptions& options,
                              launcher::Launcher& launcher) {
-  const auto stored = launcher::ReadStoredPlans(launcher.dir());
-  if (!stored.ok()) return stored.status();
-  const auto choice = stored->unfinished
-                          ? RecoveryChoice{RecoveryChoice::Step::kReconfigure, *stored->unfinished}
-                          : ChooseRecovery(launcher, *stored);
-  if (!choice.ok()) return choice.status();
-  if (choice->step == RecoveryChoice::Step::kOnlyPages)
+  ASSIGN_OR_RETURN(const auto stored, launcher::ReadStoredPlans(launcher.dir()));
+  ASSIGN_OR_RETURN(const auto choice,
+                   stored.unfinished
+                       ? RecoveryChoice{RecoveryChoice::Step::kReconfigure, *stored.unfinished}
+                       : ChooseRecovery(launcher, stored));
+  if (choice.step == RecoveryChoice::Step::kOnlyPages)
     return RecoverOnlyPages(session, options, launcher);
-  if (choice->step == RecoveryChoice::Step::kFinish && !session.json) {
+  if (choice.step == RecoveryChoice::Step::kFinish && !session.json) {
     session.Say("would finish an earlier recovery: wait for its volumes and write its report");
     session.Say("Apply:  " + process::Command({"recover"}));
     return absl::OkStatus();
   }
-  const bool resumes = choice->step != RecoveryChoice::Step::kBegin;
+  const bool resumes = choice.step != RecoveryChoice::Step::kBegin;
   if (resumes) session.Say("would resume this unfinished recovery:");
-  ShowRecoveryPlan(session, launcher, choice->plan, true);
-  const bool needs_flag = choice->plan.IsUnsafe() && !resumes;
+  ShowRecoveryPlan(session, launcher, choice.plan, true);
+  const bool needs_flag = choice.plan.IsUnsafe() && !resumes;
   session.Say("Apply:  " + (needs_flag ? process::Command({"recover", "--unsafe"})
                                        : process::Command({"recover"})));
   return absl::OkStatus();
@@ -368,9 +360,8 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto progress =
       std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
-  const auto recovered = RecoverCluster(session, options, *launcher, show);
-  if (!recovered.ok()) return recovered.status();
-  const std::optional<control::Plan>& plan = *recovered;
+  ASSIGN_OR_RETURN(const auto recovered, RecoverCluster(session, options, *launcher, show));
+  const std::optional<control::Plan>& plan = recovered;
   if (!plan.has_value()) return RecoverOnlyPages(session, options, *launcher);
   session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " +
               ServeCommand(*launcher));

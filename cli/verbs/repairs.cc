@@ -9,6 +9,7 @@
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 
@@ -21,13 +22,11 @@ void AddRepairFlags(CLI::App& verb, RepairFlags& flags, const std::string& force
 }
 
 absl::StatusOr<LockedCluster> LockCluster(const Session& session) {
-  auto opened = session.OpenCluster();
-  if (!opened.ok()) return opened.status();
-  auto launcher = std::make_unique<launcher::Launcher>(*std::move(opened));
-  auto lock = launcher->Lock();
-  if (!lock.ok()) return lock.status();
-  if (absl::Status agrees = launcher->dir().CheckTopologyFile(); !agrees.ok()) return agrees;
-  return LockedCluster{std::move(launcher), *std::move(lock)};
+  ASSIGN_OR_RETURN(auto opened, session.OpenCluster());
+  auto launcher = std::make_unique<launcher::Launcher>(std::move(opened));
+  ASSIGN_OR_RETURN(auto lock, launcher->Lock());
+  RETURN_IF_ERROR(launcher->dir().CheckTopologyFile());
+  return LockedCluster{std::move(launcher), std::move(lock)};
 }
 
 std::string CopyText(const control::RepairCost& cost, const launcher::ClusterRecord& record) {
@@ -79,26 +78,23 @@ absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
 absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
                              const Cancellation& order, const RepairFlags& flags) {
   constexpr char kMovesStay[] = "; segments that have moved stay there";
-  auto repairs =
-      control::Repairs::Connect(cluster.launcher->cluster(), {.take_back_after = Duration()});
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  if (!order.is_ordered(*now))
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(cluster.launcher->cluster(),
+                                                           {.take_back_after = Duration()}));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
+  if (!order.is_ordered(now))
     return process::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
   if (session.json) session.Add("cancel", true);
   if (flags.dry_run) {
     session.Say(absl::StrCat("would cancel ", order.what, kMovesStay));
     return absl::OkStatus();
   }
-  const auto goal = order.cancel(*repairs);
-  if (!goal.ok()) return goal.status();
-  const InterruptMessage message(repairs->InterruptedText());
+  ASSIGN_OR_RETURN(const auto goal, order.cancel(repairs));
+  const InterruptMessage message(repairs.InterruptedText());
   cluster.lock.reset();
   session.Say(absl::StrCat(order.what, " is cancelled", kMovesStay));
   if (!order.why_not_wait.empty()) session.Say(order.why_not_wait);
   if (flags.no_wait || !order.why_not_wait.empty()) return absl::OkStatus();
-  return AwaitRepair(session, *repairs, *goal, order.done);
+  return AwaitRepair(session, repairs, goal, order.done);
 }
 
 void LeaveRepair(const Session& session, const launcher::Launcher& launcher,

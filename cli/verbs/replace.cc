@@ -12,6 +12,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/look.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -61,36 +62,31 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
 }
 
 absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::string& node) {
-  auto repairs = control::Repairs::Connect(launcher.cluster());
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(launcher.cluster()));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
   const Move move{.node = node};
-  const control::RepairCost cost = control::PlanMove(*repairs, *now, move);
-  if (absl::Status allowed = cost.Check(false); !allowed.ok()) return allowed;
+  const control::RepairCost cost = control::PlanMove(repairs, now, move);
+  RETURN_IF_ERROR(cost.Check(false));
   if (cost.pgs == 0 && !cost.moves_vote) return absl::NotFoundError("it holds no segments");
-  return control::OrderMove(*repairs, *now, move).status();
+  return control::OrderMove(repairs, now, move).status();
 }
 
 }  // namespace
 
 absl::Status RunMove(const Session& session, const Move& move, const RepairFlags& flags) {
-  auto cluster = LockCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  launcher::Launcher& launcher = *cluster->launcher;
+  ASSIGN_OR_RETURN(auto cluster, LockCluster(session));
+  launcher::Launcher& launcher = *cluster.launcher;
   absl::Status known = control::CheckIsNode(launcher.cluster(), move.node);
   if (known.ok() && !move.by.empty()) known = control::CheckIsNode(launcher.cluster(), move.by);
   if (!known.ok()) return known;
   if (session.json) {
     session.Print({{"action", VerbOfMove(move)}, {"node", move.node}, {"dry_run", flags.dry_run}});
   }
-  if (flags.cancel) return RunCancel(session, *cluster, move, flags);
+  if (flags.cancel) return RunCancel(session, cluster, move, flags);
 
-  auto repairs = control::Repairs::Connect(launcher.cluster());
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  const control::RepairCost cost = control::PlanMove(*repairs, *now, move);
+  ASSIGN_OR_RETURN(auto repairs, control::Repairs::Connect(launcher.cluster()));
+  ASSIGN_OR_RETURN(const auto now, control::LookForOrders(repairs));
+  const control::RepairCost cost = control::PlanMove(repairs, now, move);
   if (session.json) {
     const nlohmann::ordered_json fields = RepairJson(cost, launcher.record());
     for (const auto& [field, value] : fields.items()) session.Add(field, value);
@@ -101,9 +97,9 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
     DescribeMove(session, launcher, move, cost);
     return absl::OkStatus();
   }
-  if (absl::Status allowed = cost.Check(flags.force); !allowed.ok()) return allowed;
+  RETURN_IF_ERROR(cost.Check(flags.force));
   session.Say(MoveText(move, cost, launcher.record()));
-  if (const compute::NodeHealth& node = now->health.nodes.at(NodeId(move.node)); node.founder) {
+  if (const compute::NodeHealth& node = now.health.nodes.at(NodeId(move.node)); node.founder) {
     session.Say(
         cost.moves_vote
             ? absl::StrCat("the vote of ", move.node, " moves to another node")
@@ -115,16 +111,15 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
     if (session.json) session.Add("finished", true);
     return absl::OkStatus();
   }
-  const auto goal = control::OrderMove(*repairs, *now, move);
-  if (!goal.ok()) return goal.status();
-  const InterruptMessage message(cost.stuck ? "interrupted" : repairs->InterruptedText());
-  cluster->lock.reset();
+  ASSIGN_OR_RETURN(const auto goal, control::OrderMove(repairs, now, move));
+  const InterruptMessage message(cost.stuck ? "interrupted" : repairs.InterruptedText());
+  cluster.lock.reset();
   if (flags.no_wait || cost.stuck) {
     LeaveRepair(session, launcher, cost);
     return absl::OkStatus();
   }
   return AwaitRepair(
-      session, *repairs, *goal,
+      session, repairs, goal,
       move.node + (move.kind == Move::Kind::kDrain ? " is drained" : " is replaced"));
 }
 

@@ -51,47 +51,41 @@ absl::Status BecomeMount(const std::vector<std::string>& words) {
 absl::Status RunCommand(const Session& session, const RunOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto spec = ParseMountTarget(*launcher, options.volume, options.at);
-  if (!spec.ok()) return spec.status();
-  if (!spec->at) RETURN_IF_ERROR(launcher::PrepareName(*launcher, spec->volume));
-  auto lock = launcher->Lock();
-  if (!lock.ok()) return lock.status();
-  if (!spec->at) {
-    auto cluster = launcher::ConnectToNodes(launcher->dir());
-    if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(auto spec, ParseMountTarget(*launcher, options.volume, options.at));
+  if (!spec.at) RETURN_IF_ERROR(launcher::PrepareName(*launcher, spec.volume));
+  RETURN_IF_ERROR(launcher->Lock().status());
+  if (!spec.at) {
+    ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher->dir()));
     compute::CreateOptions create;
     create.page_size = kPageSize;
-    absl::Status made = launcher::EnsureVolume(*launcher, **cluster, spec->volume, create);
-    if (!made.ok()) return made;
+    RETURN_IF_ERROR(launcher::EnsureVolume(*launcher, *cluster, spec.volume, create));
   }
-  const std::string name = launcher::NameOf(*spec);
-  auto folder = launcher::MountFolder(launcher->dir(), name);
-  if (!folder.ok()) return folder.status();
-  spec->folder = *std::move(folder);
-  spec->hidden = true;
-  spec->force = options.force;
-  spec->use_reserve = options.use_reserve;
-  spec->cache = options.cache;
-  spec->user = options.user;
-  spec->command = options.command;
-  spec->log_level = "warn";  // the terminal is the command's
-  if (absl::Status may = launcher::CheckMayMount(*launcher, *spec); !may.ok()) return may;
-  const auto words = launcher::MountCommand(*launcher, *spec);
-  if (!words.ok()) return words.status();
+  const std::string name = launcher::NameOf(spec);
+  ASSIGN_OR_RETURN(auto folder, launcher::MountFolder(launcher->dir(), name));
+  spec.folder = std::move(folder);
+  spec.hidden = true;
+  spec.force = options.force;
+  spec.use_reserve = options.use_reserve;
+  spec.cache = options.cache;
+  spec.user = options.user;
+  spec.command = options.command;
+  spec.log_level = "warn";  // the terminal is the command's
+  RETURN_IF_ERROR(launcher::CheckMayMount(*launcher, spec));
+  ASSIGN_OR_RETURN(const auto words, launcher::MountCommand(*launcher, spec));
   const auto self = launcher::Inspect(getpid());
   // With --force a mount may run, and outlive this one: its record stays. Once that mount has ended,
   // this one is found among the folder's processes.
   const bool is_first = launcher->StateOf(name) == launcher::ProcessState::kDown;
   if (self && is_first) {
     launcher::ProcessIdentity identity = self->identity;
-    if (!spec->at) identity.writes_to = spec->volume;
-    if (absl::Status kept = launcher->dir().Remember(name, identity); !kept.ok()) return kept;
+    if (!spec.at) identity.writes_to = spec.volume;
+    RETURN_IF_ERROR(launcher->dir().Remember(name, identity));
   }
   if (!launcher->record().on_hosts()) {
     setenv(process::kUsersDirVariable, launcher::UsersDir(launcher->dir().folder()).c_str(), 1);
   }
   session.Flush();
-  absl::Status failed = BecomeMount(*words);
+  absl::Status failed = BecomeMount(words);
   if (is_first) launcher->dir().Forget(name);
   return failed;
 }

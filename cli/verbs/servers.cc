@@ -146,20 +146,17 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
         {absl::StrCat("'", words.front(), "' is not an option of ", engine.title), "",
          absl::StrCat("hexad ", engine.name, " --help")});
   }
-  if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   if (options.show &&
       (!words.empty() || options.endpoint.any() || options.cache != process::CacheSettings()))
     return process::WrongUsage({"--show changes no settings", "", "give them in another command"});
   if (options.stop && (options.endpoint.any() || options.cache != process::CacheSettings())) {
     return process::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
   }
-  const auto change = ParseEndpointFlags(options.endpoint);
-  if (!change.ok()) return change.status();
+  ASSIGN_OR_RETURN(const auto change, ParseEndpointFlags(options.endpoint));
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  if (absl::Status meant = CheckIsNoCommand(*launcher, engine.name, volume); !meant.ok()) {
-    return meant;
-  }
+  RETURN_IF_ERROR(CheckIsNoCommand(*launcher, engine.name, volume));
   if (options.show)
     return ForVolumeOrGroup(
         session, volume,
@@ -169,13 +166,13 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
         session, volume,
         std::bind_front(RunStop, std::cref(session), std::ref(*launcher), engine.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, volume));
-  if (absl::Status may = control::CheckPrimary(launcher->cluster(), volume); !may.ok()) return may;
+  RETURN_IF_ERROR(control::CheckPrimary(launcher->cluster(), volume));
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
   request.cache = options.cache;
   request.options = {.set = std::move(words), .reset = options.reset};
-  request.endpoint = *change;
+  request.endpoint = change;
   request.program_dir = options.program_dir;
   launcher::PauseIfExpiring(*launcher, request);
   RETURN_IF_ERROR(launcher::CheckServerRequest(*launcher, request));
@@ -272,7 +269,7 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
   const std::string& volume = options.host.is_clone ? options.clone : options.local.volume;
   if (volume.empty() && !options.host.topology.empty())
     return launcher::RunCloneManager(options.host, options.clone_unit, session.LauncherOptions());
-  if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   options.host.volume = volume;
   const bool is_local = options.host.topology.empty();
   options.local.check = options.host.check = std::bind_front(

@@ -14,6 +14,7 @@
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -131,9 +132,8 @@ absl::Status FinishUpgrade(const Session& session, const control::Cluster& clust
 }
 
 absl::Status RunUpgrade(const Session& session, bool finish) {
-  const auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  const control::Cluster cluster = launcher->cluster();
+  ASSIGN_OR_RETURN(const auto launcher, session.OpenCluster());
+  const control::Cluster cluster = launcher.cluster();
   if (!cluster.spec().formed) {
     return process::Failed(
         absl::StatusCode::kFailedPrecondition,

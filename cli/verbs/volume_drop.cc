@@ -55,7 +55,7 @@ const char* WhatOutlivesJob(control::JobKind kind) {
 absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
                       const std::string& name) {
   const control::ClusterPicture cluster = launcher::Look(launcher);
-  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
+  RETURN_IF_ERROR(control::CheckVolumesKnown(cluster));
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return launcher::UnknownVolume(name);
   const std::string& writer = volume->writer;
@@ -244,11 +244,8 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
                                 "a timeline id has up to 16 hexadecimal digits",
                                 process::Command({"doctor"})});
   }
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  absl::Status dropped =
-      control::DropOrphanTimeline(launcher->cluster(), TimelineId(id), options.dry_run);
-  if (!dropped.ok()) return dropped;
+  ASSIGN_OR_RETURN(auto launcher, session.OpenCluster());
+  RETURN_IF_ERROR(control::DropOrphanTimeline(launcher.cluster(), TimelineId(id), options.dry_run));
   if (session.json) {
     session.Print(
         {{options.dry_run ? "would_drop" : "dropped", text}, {"dry_run", options.dry_run}});

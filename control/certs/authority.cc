@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "proto/tls/pem.h"
 
 namespace hexad::control {
@@ -116,9 +117,8 @@ absl::StatusOr<Authority> Authority::Create(int64_t now_s) {
        {NID_subject_key_identifier, "hash"}},
       now_s,
       kAuthoritySeconds};
-  auto files = Sign(request, nullptr);
-  if (!files.ok()) return files.status();
-  return Authority(std::move(files->certificate), std::move(files->key));
+  ASSIGN_OR_RETURN(auto files, Sign(request, nullptr));
+  return Authority(std::move(files.certificate), std::move(files.key));
 }
 
 absl::StatusOr<Authority> Authority::Load(std::string certificate, std::string key,

@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "compute/io/register_client.h"
 #include "control/jobs/job_codec.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 #include "quorum/sets/membership.h"
 
@@ -48,10 +49,9 @@ std::string JobSpecKey(const JobId& id) {
 
 absl::StatusOr<std::vector<JobStatus>> JobRegisters::ListFrom(const std::string& prefix,
                                                               Duration timeout) const {
-  const auto values = compute::RegisterClient(nodes_).ReadAll(prefix, timeout);
-  if (!values.ok()) return values.status();
+  ASSIGN_OR_RETURN(const auto values, compute::RegisterClient(nodes_).ReadAll(prefix, timeout));
   std::map<JobId, JobStatus> by_id;
-  for (const auto& [key, value] : *values) {
+  for (const auto& [key, value] : values) {
     const std::optional<JobId> id = JobOfKey(key);
     if (!id.has_value()) continue;
     JobStatus& job = by_id.try_emplace(*id, JobStatus{*id, NoSuchJob(*id)}).first->second;
@@ -72,21 +72,20 @@ absl::StatusOr<std::vector<JobStatus>> JobRegisters::List(Duration timeout) cons
 }
 
 absl::StatusOr<JobStatus> JobRegisters::Look(const JobId& id) const {
-  const auto jobs = ListFrom(JobSpecKey(id), kJobRegisterTimeout);
-  if (!jobs.ok()) return jobs.status();
-  const auto found = std::ranges::find(*jobs, id, &JobStatus::id);
-  return found != jobs->end() ? *found : JobStatus{id, NoSuchJob(id)};
+  ASSIGN_OR_RETURN(const auto jobs, ListFrom(JobSpecKey(id), kJobRegisterTimeout));
+  const auto found = std::ranges::find(jobs, id, &JobStatus::id);
+  return found != jobs.end() ? *found : JobStatus{id, NoSuchJob(id)};
 }
 
 absl::StatusOr<JobSpec> JobRegisters::Read(const JobId& id) const {
-  const auto value = compute::RegisterClient(nodes_).Peek(JobSpecKey(id), kJobRegisterTimeout);
-  if (!value.ok()) return value.status();
-  if (value->empty()) return NoSuchJob(id);
-  return DecodeJobSpec(id, *value);
+  ASSIGN_OR_RETURN(const auto value,
+                   compute::RegisterClient(nodes_).Peek(JobSpecKey(id), kJobRegisterTimeout));
+  if (value.empty()) return NoSuchJob(id);
+  return DecodeJobSpec(id, value);
 }
 
 absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
-  if (absl::Status named = quorum::CheckVolumeName(spec.volume); !named.ok()) return named;
+  RETURN_IF_ERROR(quorum::CheckVolumeName(spec.volume));
   spec.revision = nodes_->Random() | 1;
   std::string value = EncodeJobSpec(spec);
   const auto decoded = DecodeJobSpec(spec.id(), value);
@@ -125,10 +124,10 @@ absl::StatusOr<RestoredVolume> JobRegisters::ReadRestored(const std::string& vol
                                                           TimelineId timeline) const {
   const std::string key = kRestoredPrefix + volume;
   // Unlike Peek, this never starts a ballot.
-  const auto values = compute::RegisterClient(nodes_).ReadAll(key, kJobRegisterTimeout);
-  if (!values.ok()) return values.status();
-  const auto found = values->find(key);
-  if (found == values->end()) return RestoredVolume();
+  ASSIGN_OR_RETURN(const auto values,
+                   compute::RegisterClient(nodes_).ReadAll(key, kJobRegisterTimeout));
+  const auto found = values.find(key);
+  if (found == values.end()) return RestoredVolume();
   RestoredVolume restored = DecodeRestoredVolume(found->second).value_or(RestoredVolume());
   return restored.timeline == timeline ? restored : RestoredVolume();
 }
@@ -148,9 +147,8 @@ absl::StatusOr<std::string> JobRegisters::ReplaceSeries(const JobSpec& spec,
   };
   const auto value =
       compute::RegisterClient(nodes_).Change(JobSpecKey(id), kJobRegisterTimeout, replace);
-  const auto replaced = value.ok() ? DecodeJobSpec(id, *value) : value.status();
-  if (!replaced.ok()) return replaced.status();
-  return replaced->backup()->series;
+  ASSIGN_OR_RETURN(const auto replaced, value.ok() ? DecodeJobSpec(id, *value) : value.status());
+  return replaced.backup()->series;
 }
 
 absl::Status JobRegisters::Report(const JobId& id, const std::optional<JobReport>& report,

@@ -8,6 +8,7 @@
 #include "control/recovery/pg_remains.h"
 #include "control/recovery/register_remains.h"
 #include "control/recovery/whole_log.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
 #include "quorum/base/prng.h"
@@ -248,21 +249,19 @@ absl::StatusOr<Plan> PlanWithDisks(const Survey& survey, ClusterId cluster, uint
   const compute::ClusterHealth health = HealthOf(survey);
   PlanSeats(health, unfinished, plan);
   const AllRemains remains = RemainsOf(survey, health, unfinished);
-  auto registers = RegistersOf(survey, health, remains, unfinished);
-  if (!registers.ok()) return registers.status();
+  ASSIGN_OR_RETURN(auto registers, RegistersOf(survey, health, remains, unfinished));
   for (const auto& [id, left] : remains) {
-    if (!HoldsUndroppedCopy(left, *registers)) continue;
-    if (absl::Status added = AddPg(left, plan); !added.ok()) return added;
+    if (!HoldsUndroppedCopy(left, registers)) continue;
+    RETURN_IF_ERROR(AddPg(left, plan));
   }
-  plan.registers = std::move(registers->values);
-  plan.registers_proven = unfinished.has_value() ? unfinished->registers_proven : registers->proven;
-  plan.quorum_lost = !registers->writable;
-  for (const compute::VolumeEntry& entry : registers->volumes) {
-    auto volume = PlanVolume(entry, remains, survey, plan);
-    if (!volume.ok()) return volume.status();
-    volume->name_given_back = registers->given_back.contains(entry.name);
-    plan.quorum_lost = plan.quorum_lost || LacksWriteQuorum(*volume, remains);
-    plan.volumes.push_back(*std::move(volume));
+  plan.registers = std::move(registers.values);
+  plan.registers_proven = unfinished.has_value() ? unfinished->registers_proven : registers.proven;
+  plan.quorum_lost = !registers.writable;
+  for (const compute::VolumeEntry& entry : registers.volumes) {
+    ASSIGN_OR_RETURN(auto volume, PlanVolume(entry, remains, survey, plan));
+    volume.name_given_back = registers.given_back.contains(entry.name);
+    plan.quorum_lost = plan.quorum_lost || LacksWriteQuorum(volume, remains);
+    plan.volumes.push_back(std::move(volume));
   }
   if (!plan.registers_proven) AddVanished(survey.expected, plan);
   if (unfinished.has_value()) KeepVerdicts(*unfinished, plan);

@@ -9,6 +9,7 @@
 #include "control/recovery/new_cluster.h"
 #include "control/recovery/spares.h"
 #include "control/recovery/volumes.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -24,7 +25,7 @@ absl::Status StartEmptyDisks(RecoveryHost& host, Plan& plan) {
         continue;
       }
       node.kept_at = *kept;
-      if (absl::Status stored = host.Store(plan); !stored.ok()) return stored;
+      RETURN_IF_ERROR(host.Store(plan));
       if (!kept->empty()) host.Say(absl::StrCat(node.node.value(), "'s data is kept in ", *kept));
     }
     emptied.push_back(node.node);
@@ -60,7 +61,7 @@ absl::Status ChooseDisks(RecoveryHost& host, Plan& plan) {
     node.disk = node.vacant ? Incarnation(calls->Random() | 1) : report->second.incarnation;
   }
   const std::vector<std::string> moves = AssignSpares(reports, next);
-  if (absl::Status enough = CheckVoters(next); !enough.ok()) return enough;
+  RETURN_IF_ERROR(CheckVoters(next));
   for (const std::string& move : moves) host.Say(move);
   plan = std::move(next);
   return host.Store(plan);
@@ -86,8 +87,7 @@ absl::StatusOr<Plan> SurveyAndPlan(RecoveryHost& host, const WriterPositions& wr
                       (unfinished.has_value() && unfinished->Covers(id, cluster));
     if (!ours) continue;
     node.report = std::move(reports.at(id));
-    absl::Status read = SurveyDisk(*host.Connect(cluster, deployment.roster), node);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(SurveyDisk(*host.Connect(cluster, deployment.roster), node));
   }
   const auto calls = host.Connect(deployment.cluster, deployment.roster);
   survey.read_records = [&](const Copy& copy, const quorum::PgPath& history, Lsn from) {
@@ -127,10 +127,10 @@ absl::Status CheckResumable(RecoveryHost& host, const Plan& plan) {
 
 absl::Status Reconfigure(RecoveryHost& host, Plan& plan) {
   if (std::ranges::count(plan.nodes, Incarnation(), &PlannedNode::disk) > 0) {
-    if (absl::Status started = StartEmptyDisks(host, plan); !started.ok()) return started;
-    if (absl::Status chosen = ChooseDisks(host, plan); !chosen.ok()) return chosen;
+    RETURN_IF_ERROR(StartEmptyDisks(host, plan));
+    RETURN_IF_ERROR(ChooseDisks(host, plan));
   }
-  if (absl::Status formed = FormNewCluster(host, plan); !formed.ok()) return formed;
+  RETURN_IF_ERROR(FormNewCluster(host, plan));
   host.Say(absl::StrCat("new cluster id ", absl::Hex(plan.to.value(), absl::kZeroPad16)));
   return CutVolumes(host, plan);
 }

@@ -9,6 +9,7 @@
 #include "compute/repair/core/seats.h"
 #include "compute/repair/core/voters.h"
 #include "compute/repair/repair_registers.h"
+#include "process/status_macros.h"
 #include "proto/node.pb.h"
 
 namespace hexad::control {
@@ -139,9 +140,9 @@ absl::StatusOr<RegisterRemains> RegistersOf(const Survey& survey,
     const Acceptors acceptors = AcceptorsOf(key, health);
     registers.writable = registers.writable && acceptors.CanWrite();
     if (!key.starts_with(compute::kNamePrefix)) continue;
-    auto entry = compute::DecodeName(key.substr(sizeof compute::kNamePrefix - 1), value);
-    if (!entry.ok()) return entry.status();
-    if (entry->has_value()) registers.volumes.push_back(**std::move(entry));
+    ASSIGN_OR_RETURN(auto entry,
+                     compute::DecodeName(key.substr(sizeof compute::kNamePrefix - 1), value));
+    if (entry.has_value()) registers.volumes.push_back(*std::move(entry));
   }
   return registers;
 }

@@ -10,6 +10,7 @@
 #include "compute/repair/repairer.h"
 #include "control/recovery/new_cluster.h"
 #include "control/recovery/rebuild_watch.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -44,8 +45,7 @@ absl::StatusOr<compute::ClusterHealth> AwaitRebuilds(RecoveryHost& host, const P
                     [&](const auto& volume) { return !catalog->named.contains(volume.timeline); });
     }
     const bool waits = watch.ShouldWait(state.health, volumes, calls->port().Now());
-    absl::Status shown = host.Progress(watch.segments() - watch.rebuilding(), watch.segments());
-    if (!shown.ok()) return shown;
+    RETURN_IF_ERROR(host.Progress(watch.segments() - watch.rebuilding(), watch.segments()));
     if (!waits) return std::move(state.health);
     calls->port().NewEvent()->WaitUntil(calls->port().Now() + kRebuildPoll);
   }
@@ -55,17 +55,15 @@ absl::StatusOr<compute::ClusterHealth> AwaitRebuilds(RecoveryHost& host, const P
 // Does nothing if the plan shows that an earlier run has made the clone.
 absl::Status CloneAtPlannedCommit(RecoveryHost& host, const Plan& plan, const PlannedVolume& volume,
                                   const std::string& name) {
-  const auto decoded = compute::DecodeName(volume.name, name);
-  if (!decoded.ok()) return decoded.status();
-  if (!decoded->has_value() || (*decoded)->timeline != volume.timeline) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto decoded, compute::DecodeName(volume.name, name));
+  if (!decoded.has_value() || decoded->timeline != volume.timeline) return absl::OkStatus();
   std::vector<PlannedVolume> awaited = {volume};
-  const auto health = AwaitRebuilds(host, plan, Timelines::kUnnamed, awaited);
-  if (!health.ok()) return health.status();
+  ASSIGN_OR_RETURN(const auto health, AwaitRebuilds(host, plan, Timelines::kUnnamed, awaited));
   // Never final: a rebuild may yet bring a copy that a new disk has left out.
-  const absl::Status copies = CheckCopies(*health, volume);
+  const absl::Status copies = CheckCopies(health, volume);
   if (!copies.ok()) return absl::UnavailableError(copies.message());
   backtrack::CloneOptions options;
-  options.parent = (*decoded)->NamedManifest();
+  options.parent = decoded->NamedManifest();
   options.parent.timeline = volume.timeline;
   options.parent.pgs = {plan.MembershipOf(*plan.FindPg(volume.pgs.front()))};
   options.at = volume.commit.lsn;
@@ -132,7 +130,7 @@ absl::Status CutVolumes(RecoveryHost& host, Plan& plan) {
     if (volume.fate < Fate::kCut || volume.timeline == TimelineId()) continue;
     const std::string key = compute::NameKey(volume.name);
     if (volume.fate == Fate::kCut) {
-      if (absl::Status placed = CheckPlaces(plan, volume); !placed.ok()) return placed;
+      RETURN_IF_ERROR(CheckPlaces(plan, volume));
       absl::Status cloned = CloneAtPlannedCommit(host, plan, volume, plan.registers[key]);
       if (absl::IsCancelled(cloned)) return cloned;
       if (IsFinal(cloned)) {
@@ -144,10 +142,9 @@ absl::Status CutVolumes(RecoveryHost& host, Plan& plan) {
       }
     }
     const auto rename = [&](const std::string& now) { return RecoveredName(plan, volume, now); };
-    auto name = rename(plan.registers[key]);
-    if (!name.ok()) return name.status();
-    plan.registers[key] = *std::move(name);
-    if (absl::Status stored = host.Store(plan); !stored.ok()) return stored;
+    ASSIGN_OR_RETURN(auto name, rename(plan.registers[key]));
+    plan.registers[key] = std::move(name);
+    RETURN_IF_ERROR(host.Store(plan));
     compute::RegisterClient registers(host.Connect(plan.to, plan.Roster()));
     if (auto decided = registers.Change(key, kNodeTimeout, rename); !decided.ok())
       return decided.status();
@@ -158,7 +155,7 @@ absl::Status CutVolumes(RecoveryHost& host, Plan& plan) {
 absl::StatusOr<Outcome> AwaitVolumes(RecoveryHost& host, const Plan& plan) {
   host.Say("names and memberships are decided anew");
   Outcome outcome;
-  if (absl::Status tried = RetryCuts(host, plan, outcome); !tried.ok()) return tried;
+  RETURN_IF_ERROR(RetryCuts(host, plan, outcome));
   std::vector<PlannedVolume> volumes;
   std::map<std::string, TimelineId> cut_from;
   for (PlannedVolume volume : plan.volumes) {
@@ -171,11 +168,10 @@ absl::StatusOr<Outcome> AwaitVolumes(RecoveryHost& host, const Plan& plan) {
       outcome.troubles[volume.name] = volume.why_gone;
     }
   }
-  const auto health = AwaitRebuilds(host, plan, Timelines::kNamed, volumes);
-  if (!health.ok()) return health.status();
-  ReportRebuilds(host, *health);
+  ASSIGN_OR_RETURN(const auto health, AwaitRebuilds(host, plan, Timelines::kNamed, volumes));
+  ReportRebuilds(host, health);
   for (const PlannedVolume& volume : volumes) {
-    absl::Status back = CheckCopies(*health, volume);
+    absl::Status back = CheckCopies(health, volume);
     if (back.ok() && volume.fate != Fate::kWhole) {
       const auto vdl = host.Open(volume.name);
       if (vdl.ok()) outcome.opened_at[volume.name] = *vdl;
@@ -185,9 +181,8 @@ absl::StatusOr<Outcome> AwaitVolumes(RecoveryHost& host, const Plan& plan) {
     if (!back.ok() || volume.fate != Fate::kCut) continue;
     // The old timeline can never open. The repairer deletes what its clones do not inherit.
     compute::RegisterClient registers(host.Connect(plan.to, plan.Roster()));
-    absl::Status recorded =
-        compute::RecordDrop(registers, cut_from.at(volume.name), volume.name, kNodeTimeout);
-    if (!recorded.ok()) return recorded;
+    RETURN_IF_ERROR(
+        compute::RecordDrop(registers, cut_from.at(volume.name), volume.name, kNodeTimeout));
   }
   return outcome;
 }

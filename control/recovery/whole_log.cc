@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "backtrack/commit_search.h"
+#include "process/status_macros.h"
 #include "storage-node/log/segment_state.h"
 
 namespace hexad::control {
@@ -85,9 +86,8 @@ absl::StatusOr<Lsn> HighestFloor(const std::vector<PgCopies>& pgs) {
   Lsn floor;
   for (const PgCopies& pg : pgs) {
     for (const Copy& copy : pg.copies) {
-      const auto mark = storage_node::DecodeCoalesced(copy.held->mark);
-      if (!mark.ok()) return mark.status();
-      floor = std::max(floor, mark->gc_floor);
+      ASSIGN_OR_RETURN(const auto mark, storage_node::DecodeCoalesced(copy.held->mark));
+      floor = std::max(floor, mark.gc_floor);
     }
   }
   return floor;
@@ -162,39 +162,37 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
     log.unusable = std::string(histories.status().message());
     return log;
   }
-  const auto floor = HighestFloor(pgs);
-  if (!floor.ok()) return floor.status();
+  ASSIGN_OR_RETURN(const auto floor, HighestFloor(pgs));
   const Path& path = histories->front().path;
   const Lsn heard = HeardOn(pgs, path);
   Lsn start =
-      std::min(heard, ManifestCoversUpTo(pgs.front(), path, std::max(*floor, retained_from)));
+      std::min(heard, ManifestCoversUpTo(pgs.front(), path, std::max(floor, retained_from)));
   bool idle = true;
   for (size_t i = 0; i < pgs.size(); ++i) {
     const PgPath& history = (*histories)[i];
     const Lsn scl = SclOf(Longest(pgs[i], history), history);
     if (!pgs[i].proven) start = std::min(start, WholeByItself(history, scl));
-    idle = idle && SeemsWholeUpTo(pgs[i], history, *floor);
+    idle = idle && SeemsWholeUpTo(pgs[i], history, floor);
   }
   std::vector<ChainRecord> records;
   for (size_t i = 0; i < pgs.size(); ++i) {
-    const auto more = ReadLongestIntact(pgs[i], (*histories)[i], start, read);
-    if (!more.ok()) return more.status();
-    records.insert(records.end(), more->begin(), more->end());
+    ASSIGN_OR_RETURN(const auto more, ReadLongestIntact(pgs[i], (*histories)[i], start, read));
+    records.insert(records.end(), more.begin(), more.end());
   }
   std::ranges::sort(records, {}, &ChainRecord::lsn);
   Lsn whole = WalkUp(path, records, path.NewestAtOrBelow(start));
-  if (whole < *floor && idle) {
-    log.unchecked_below = *floor;
-    whole = WalkUp(path, records, path.NewestAtOrBelow(*floor));
+  if (whole < floor && idle) {
+    log.unchecked_below = floor;
+    whole = WalkUp(path, records, path.NewestAtOrBelow(floor));
   }
   const Lsn end = EndOfCommonHistory(pgs, path);
   log.commit = LastCommit(path, records, heard, std::min(whole, end));
   log.must_cut = log.commit.lsn < heard || end != Lsn::Max();
-  log.can_cut = !log.commit.lsn.IsNone() && log.commit.lsn >= *floor;
-  if (log.must_cut && log.commit.lsn < *floor) {
+  log.can_cut = !log.commit.lsn.IsNone() && log.commit.lsn >= floor;
+  if (log.must_cut && log.commit.lsn < floor) {
     log.unusable =
         absl::StrCat("it is whole only up to LSN ", log.commit.lsn.value(),
-                     ", and its disks have forgotten what it was before LSN ", floor->value());
+                     ", and its disks have forgotten what it was before LSN ", floor.value());
   }
   return log;
 }

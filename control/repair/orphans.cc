@@ -7,13 +7,13 @@
 #include "compute/repair/drops.h"
 #include "control/repair/repairs.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 
 absl::Status DropOrphanTimeline(const Cluster& cluster, TimelineId timeline, bool dry_run) {
-  auto repairs = Repairs::Connect(cluster);
-  if (!repairs.ok()) return repairs.status();
-  const compute::RepairState state = repairs->repairer().Look();
+  ASSIGN_OR_RETURN(auto repairs, Repairs::Connect(cluster));
+  const compute::RepairState state = repairs.repairer().Look();
   const std::string what =
       absl::StrCat("cannot drop timeline ", absl::Hex(timeline.value(), absl::kZeroPad16));
   if (!state.view.catalog.has_value()) {
@@ -35,7 +35,7 @@ absl::Status DropOrphanTimeline(const Cluster& cluster, TimelineId timeline, boo
                             process::Command({"doctor"})});
   }
   if (dry_run) return absl::OkStatus();
-  absl::Status dropped = compute::DropOrphan(repairs->calls(), state.view, *orphan);
+  absl::Status dropped = compute::DropOrphan(repairs.calls(), state.view, *orphan);
   if (dropped.ok()) return dropped;
   return process::Failed(dropped.code(),
                          {what, std::string(dropped.message()), process::Command({"doctor"})});

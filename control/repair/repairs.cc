@@ -11,6 +11,7 @@
 #include "control/node_clocks.h"
 #include "control/repair/space_watch.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -112,13 +113,11 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
 }
 
 absl::StatusOr<Repairs> Repairs::Connect(const Cluster& cluster, compute::RepairOptions options) {
-  const auto clock_offset_us = ClockOffsetUs(cluster);
-  if (!clock_offset_us.ok()) return clock_offset_us.status();
-  auto nodes = cluster.ConnectNodes(*clock_offset_us);
-  if (!nodes.ok()) return nodes.status();
+  ASSIGN_OR_RETURN(const auto clock_offset_us, ClockOffsetUs(cluster));
+  ASSIGN_OR_RETURN(auto nodes, cluster.ConnectNodes(clock_offset_us));
   const int64_t after_ms = cluster.spec().repair_after_ms;
   if (after_ms != 0) options.repair_after = Duration::Millis(after_ms);
-  return Repairs(cluster, *std::move(nodes), options);
+  return Repairs(cluster, std::move(nodes), options);
 }
 
 absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
@@ -131,11 +130,10 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
     const auto now = steady_clock::now();
     if (meter.Measure(goal, turn.state.health)) moved_at = now;
     if (hear) hear(meter.done(), meter.of());
-    const absl::StatusOr<bool> rest = goal.rest_is_done(turn.state);
-    if (!rest.ok()) return rest.status();
-    if (absl::Status fits = space.Check(goal, turn.state); !fits.ok()) return fits;
+    ASSIGN_OR_RETURN(const bool rest, goal.rest_is_done(turn.state));
+    RETURN_IF_ERROR(space.Check(goal, turn.state));
     // If the orders cannot be read, so few nodes answer that a PG may be missing from the reports.
-    if (!meter.all_done() || !*rest || !turn.state.view.orders) {
+    if (!meter.all_done() || !rest || !turn.state.view.orders) {
       unfinished_at = now;
       if (now - moved_at > kStalledAfter) return Stalled(goal, turn);
     } else if (!HasLastSteps(turn.state.plan) || now - unfinished_at > kLastStepsWithin) {
@@ -155,13 +153,12 @@ std::string Repairs::InterruptedText() const {
 }
 
 absl::Status RepairAll(const Cluster& cluster, const HearCopied& hear) {
-  auto repairs = Repairs::Connect(cluster);
-  if (!repairs.ok()) return repairs.status();
+  ASSIGN_OR_RETURN(auto repairs, Repairs::Connect(cluster));
   ProcessNames running;
   for (const auto& node : cluster.spec().topology.nodes) {
     if (cluster.StateOf(node.id.value()) == ProcessState::kUp) running.push_back(node.id.value());
   }
-  return repairs->RunUntil(NodesAreWhole(running), hear);
+  return repairs.RunUntil(NodesAreWhole(running), hear);
 }
 
 }  // namespace hexad::control

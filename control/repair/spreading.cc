@@ -13,6 +13,7 @@
 #include "control/admin_client.h"
 #include "control/callers.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
@@ -131,13 +132,12 @@ absl::StatusOr<compute::RepairState> AwaitSpreading(
   const auto has_ended = [&](const compute::RepairState& state) -> absl::StatusOr<bool> {
     if (!state.view.orders.has_value()) return false;
     hear(state.plan.spread);
-    if (absl::Status runs = CheckSpreadingContinues(state.plan.spread); !runs.ok()) return runs;
+    RETURN_IF_ERROR(CheckSpreadingContinues(state.plan.spread));
     if (state.view.spread.has_value()) return false;
     last = state;
     return true;
   };
-  absl::Status ended = repairs.RunUntil({"spreading to finish", is_stable, has_ended});
-  if (!ended.ok()) return ended;
+  RETURN_IF_ERROR(repairs.RunUntil({"spreading to finish", is_stable, has_ended}));
   return last;
 }
 

@@ -118,18 +118,16 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
     if (absl::IsNotFound(spec.status()) || (spec.ok() && spec->generation != goal.generation)) {
       return ChangedByAnotherCommand(goal.volume);
     }
-    auto listed = ListCandidates(cluster, goal.volume);
-    if (!listed.ok()) return listed.status();
-    candidates = *std::move(listed);
+    ASSIGN_OR_RETURN(auto listed, ListCandidates(cluster, goal.volume));
+    candidates = std::move(listed);
     auto verdict = judge.Judge(candidates, progress.waited());
     if (verdict.ok() && !*verdict) progress.Pause(candidates);
     return verdict;
   };
-  absl::Status done = process::WaitUntil(
+  RETURN_IF_ERROR(process::WaitUntil(
       {"the server of volume " + goal.volume + " to accept connections", kServerStartTimeout,
        process::Command({"status"}), cluster.progress().interrupted},
-      poll);
-  if (!done.ok()) return done;
+      poll));
   if (const Candidate* serving = ActiveCandidateOf(candidates)) {
     const auto active = candidates.begin() + (serving - candidates.data());
     std::rotate(candidates.begin(), active, active + 1);
@@ -182,12 +180,12 @@ absl::Status AwaitIdleCandidates(const Cluster& cluster, const std::string& volu
   return process::WaitUntil({"the server of volume " + volume + " to stop", timeout,
                              process::Command({"status"}), cluster.progress().interrupted},
                             [&]() -> absl::StatusOr<bool> {
-                              const auto candidates = ListCandidates(cluster, volume);
-                              if (!candidates.ok()) return candidates.status();
-                              if (std::ranges::all_of(*candidates, has_stopped)) return true;
+                              ASSIGN_OR_RETURN(const auto candidates,
+                                               ListCandidates(cluster, volume));
+                              if (std::ranges::all_of(candidates, has_stopped)) return true;
                               if (generation == 0 && source.Read().ok())
                                 return true;  // a new volume's
-                              progress.Pause(*candidates);
+                              progress.Pause(candidates);
                               return false;
                             });
 }

@@ -7,6 +7,7 @@
 #include "control/jobs/job_registers.h"
 #include "control/node_clocks.h"
 #include "control/status/described_calls.h"
+#include "process/status_macros.h"
 #include "proto/repair_codec.h"
 
 namespace hexad::control {
@@ -78,9 +79,8 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   if (answers.channels == nullptr || answers.connected != responding) {
     auto reached = spec.topology.nodes;
     std::erase_if(reached, [&](const auto& node) { return !reports.contains(node.id); });
-    auto channels = cluster.ToNodes(std::move(reached));
-    if (!channels.ok()) return channels.status();
-    answers.channels = *std::move(channels);
+    ASSIGN_OR_RETURN(auto channels, cluster.ToNodes(std::move(reached)));
+    answers.channels = std::move(channels);
     answers.channels->id = spec.id;
     answers.channels->directory->SetCluster(answers.channels->id);
     answers.channels->roster = spec.roster;

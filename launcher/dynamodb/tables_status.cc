@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/dynamodb/addresses.h"
 #include "process/messages/paste.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -17,10 +18,10 @@ namespace {
 absl::StatusOr<nlohmann::json> ReadOverview(dynamodb::ApiAccess access, const std::string& address,
                                             process::Millis timeout) {
   access.addresses = {address};
-  const auto body =
-      dynamodb::ApiClient(std::move(access), "", {absl::FromChrono(timeout)}).CheckHealth();
-  if (!body.ok()) return body.status();
-  auto json = nlohmann::json::parse(*body, nullptr, /*allow_exceptions=*/false);
+  ASSIGN_OR_RETURN(
+      const auto body,
+      dynamodb::ApiClient(std::move(access), "", {absl::FromChrono(timeout)}).CheckHealth());
+  auto json = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (json.contains("volumes")) return json;
   return absl::UnknownError("another program responds");
 }

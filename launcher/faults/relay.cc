@@ -18,6 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "process/sockets.h"
+#include "process/status_macros.h"
 #include "topology/address.h"
 
 namespace hexad::faults {
@@ -80,7 +81,7 @@ absl::StatusOr<std::unique_ptr<Relay>> Relay::Listen(const std::vector<Link>& li
   const int epoll_fd = epoll_create1(EPOLL_CLOEXEC);
   if (epoll_fd < 0) return absl::ErrnoToStatus(errno, "cannot make an epoll set");
   auto relay = std::unique_ptr<Relay>(new Relay(epoll_fd));
-  if (absl::Status listening = relay->Add(links); !listening.ok()) return listening;
+  RETURN_IF_ERROR(relay->Add(links));
   return relay;
 }
 
@@ -95,9 +96,8 @@ absl::Status Relay::Add(const std::vector<Link>& links) {
       known->link = link;
       continue;
     }
-    auto fd = ListenAt(link.listen);
-    if (!fd.ok()) return fd.status();
-    listeners_.push_back({link, {.fd = *std::move(fd)}});
+    ASSIGN_OR_RETURN(auto fd, ListenAt(link.listen));
+    listeners_.push_back({link, {.fd = std::move(fd)}});
     if (!Watch(listeners_.back().socket, EPOLLIN)) {
       return absl::ErrnoToStatus(errno, absl::StrCat("cannot watch ", link.listen));
     }

@@ -39,13 +39,11 @@ bool IsAbsent(const ClusterDir& dir, const std::string& name) {
 }
 
 absl::Status CreateAuthority(const ClusterDir& dir) {
-  const auto authority = Authority::Create(std::time(nullptr));
-  if (!authority.ok()) return authority.status();
+  ASSIGN_OR_RETURN(const auto authority, Authority::Create(std::time(nullptr)));
   absl::Status done =
-      process::WriteFileAtomically(dir.folder() + "/ca.key", authority->key(), kSecretMode);
-  return done.ok()
-             ? process::WriteFileAtomically(dir.folder() + "/ca.crt", authority->certificate())
-             : done;
+      process::WriteFileAtomically(dir.folder() + "/ca.key", authority.key(), kSecretMode);
+  return done.ok() ? process::WriteFileAtomically(dir.folder() + "/ca.crt", authority.certificate())
+                   : done;
 }
 
 absl::StatusOr<std::string> RandomSecret() {
@@ -88,7 +86,7 @@ struct SharedSecrets {
 absl::Status CreateMissingSecrets(const ClusterDir& dir, HostsPlan& plan) {
   const bool first = dir.record().deployment.serial == 0;
   if (first || (IsAbsent(dir, "ca.crt") && IsAbsent(dir, "ca.key"))) {
-    if (absl::Status created = CreateAuthority(dir); !created.ok()) return created;
+    RETURN_IF_ERROR(CreateAuthority(dir));
     plan.new_authority = !first;
   }
   if (!IsAbsent(dir, "password")) return absl::OkStatus();
@@ -106,11 +104,9 @@ absl::StatusOr<std::string> ReadSecret(const ClusterDir& dir, const std::string&
 }
 
 absl::StatusOr<Authority> LoadAuthority(const ClusterDir& dir) {
-  const auto certificate = ReadSecret(dir, "ca.crt");
-  if (!certificate.ok()) return certificate.status();
-  const auto key = ReadSecret(dir, "ca.key");
-  if (!key.ok()) return key.status();
-  return Authority::Load(*certificate, *key, dir.shown(), std::time(nullptr));
+  ASSIGN_OR_RETURN(const auto certificate, ReadSecret(dir, "ca.crt"));
+  ASSIGN_OR_RETURN(const auto key, ReadSecret(dir, "ca.key"));
+  return Authority::Load(certificate, key, dir.shown(), std::time(nullptr));
 }
 
 absl::StatusOr<std::string> LoadPassword(const ClusterDir& dir) {
@@ -202,9 +198,9 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
   for (const HostRecord& other : deployment.hosts) {
     absl::StrAppend(&files["computes"], other.Compute().id, " ", other.Compute().address, "\n");
   }
-  const auto server = authority.IssueForServers(NamesOfServers(deployment), std::time(nullptr));
-  if (!server.ok()) return server.status();
-  AddCertificate("server", *server, files);
+  ASSIGN_OR_RETURN(const auto server,
+                   authority.IssueForServers(NamesOfServers(deployment), std::time(nullptr)));
+  AddCertificate("server", server, files);
   files["server/password"] = secrets.password + "\n";
   if (!secrets.dynamodb_keys.empty()) {
     ASSIGN_OR_RETURN(const auto own,
@@ -214,9 +210,8 @@ absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRe
   }
   for (const Role role : {Role::kNode, Role::kCompute, Role::kWriter}) {
     if (deployment.insecure) break;
-    const auto issued = authority.Issue(role, host.name, std::time(nullptr));
-    if (!issued.ok()) return issued.status();
-    AddCertificate(proto::tls::NameOf(role), *issued, files);
+    ASSIGN_OR_RETURN(const auto issued, authority.Issue(role, host.name, std::time(nullptr)));
+    AddCertificate(proto::tls::NameOf(role), issued, files);
   }
   return EncodeBundle({deployment.id,
                        deployment.serial,
@@ -244,16 +239,13 @@ absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
                           const SharedSecrets& secrets) {
   const ClusterRecord& record = dir.record();
   for (const HostRecord& host : record.deployment.hosts) {
-    const auto bundle = MakeBundle(record, host, authority, secrets);
-    if (!bundle.ok()) return bundle.status();
+    ASSIGN_OR_RETURN(const auto bundle, MakeBundle(record, host, authority, secrets));
     const std::string file = absl::StrCat(dir.folder(), "/", BundleFileOf(host.name));
-    if (absl::Status done = process::WriteFileAtomically(file, *bundle, kSecretMode); !done.ok())
-      return done;
+    RETURN_IF_ERROR(process::WriteFileAtomically(file, bundle, kSecretMode));
   }
   if (!record.deployment.insecure) {
-    const auto admin = authority.Issue(Role::kAdmin, "init", std::time(nullptr));
-    if (!admin.ok()) return admin.status();
-    if (absl::Status done = WriteCertificate(dir.tls_dir(), *admin); !done.ok()) return done;
+    ASSIGN_OR_RETURN(const auto admin, authority.Issue(Role::kAdmin, "init", std::time(nullptr)));
+    RETURN_IF_ERROR(WriteCertificate(dir.tls_dir(), admin));
   }
   return process::WriteFileAtomically(dir.folder() + "/pgpass",
                                       Pgpass(record.deployment, secrets.password), kSecretMode);
@@ -268,12 +260,10 @@ void RaiseSerial(Deployment& deployment) {
 
 // REQUIRES: the directory's lock.
 absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
-  if (absl::Status created = CreateMissingSecrets(dir, plan); !created.ok()) return created;
-  const auto authority = LoadAuthority(dir);
-  if (!authority.ok()) return authority.status();
-  const auto password = LoadPassword(dir);
-  if (!password.ok()) return password.status();
-  SharedSecrets secrets{*password};
+  RETURN_IF_ERROR(CreateMissingSecrets(dir, plan));
+  ASSIGN_OR_RETURN(const auto authority, LoadAuthority(dir));
+  ASSIGN_OR_RETURN(const auto password, LoadPassword(dir));
+  SharedSecrets secrets{password};
   if (!plan.record.deployment.dynamodb.volumes.empty()) {
     ASSIGN_OR_RETURN(secrets.dynamodb_keys, LoadDynamodbKeys(dir));
   }
@@ -285,7 +275,7 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   RaiseSerial(plan.record.deployment);
   absl::Status done = dir.Save(plan.record);
   if (done.ok()) done = dir.EnsureTopologyFile();
-  if (done.ok()) done = WriteBundles(dir, *authority, secrets);
+  if (done.ok()) done = WriteBundles(dir, authority, secrets);
   for (const std::string& name : plan.old_names) done.Update(DeleteBundle(dir, name));
   if (!done.ok() || plan.replaced.empty()) return done;
   return DeleteBundle(dir, plan.replaced);
@@ -312,13 +302,12 @@ absl::StatusOr<HostsPlan> InitDirectory(const std::string& directory, const Init
   if (!plan.ok() || dry_run) return plan;
   if (!dir.ok()) dir = ClusterDir::Create(directory, plan->record, /*choose_ports=*/false);
   if (!dir.ok()) return dir.status();
-  const auto lock = dir->Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(dir->Lock().status());
   // Another command may have changed the record while we waited.
-  if (absl::Status reloaded = dir->Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir->Reload());
   plan = PlanHosts(request, &dir->record());
   if (!plan.ok()) return plan;
-  if (absl::Status applied = ApplyPlan(*dir, *plan); !applied.ok()) return applied;
+  RETURN_IF_ERROR(ApplyPlan(*dir, *plan));
   return plan;
 }
 
@@ -329,19 +318,16 @@ absl::StatusOr<int64_t> IssueClientCertificate(const ClusterDir& dir, Role role,
                              "it is local, or was created with --insecure",
                              "connect without a certificate"});
   }
-  const auto authority = LoadAuthority(dir);
-  if (!authority.ok()) return authority.status();
-  const auto issued = authority->Issue(role, name, std::time(nullptr));
-  if (!issued.ok()) return issued.status();
-  absl::Status done = WriteCertificate(out, *issued);
+  ASSIGN_OR_RETURN(const auto authority, LoadAuthority(dir));
+  ASSIGN_OR_RETURN(const auto issued, authority.Issue(role, name, std::time(nullptr)));
+  absl::Status done = WriteCertificate(out, issued);
   if (done.ok()) {
     done = process::WriteFileAtomically(out + "/topology.toml",
                                         topology::FormatTopology(dir.record().Topology()));
   }
   if (!done.ok()) return done;
-  const auto identity = proto::tls::ReadIdentity(out);
-  if (!identity.ok()) return identity.status();
-  return identity->expires_s;
+  ASSIGN_OR_RETURN(const auto identity, proto::tls::ReadIdentity(out));
+  return identity.expires_s;
 }
 
 }  // namespace hexad::launcher

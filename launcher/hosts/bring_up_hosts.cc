@@ -14,6 +14,7 @@
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/hosts/unreachable.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 #include "proto/node_codec.h"
 
@@ -114,21 +115,18 @@ absl::StatusOr<bool> OpenVolumes(Launcher& launcher, std::vector<std::string>& w
 }  // namespace
 
 absl::Status FormHosts(Launcher& launcher) {
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  const auto nodes = AwaitNodes(launcher);
-  if (!nodes.ok()) return nodes.status();
-  auto plan = PlanForming(launcher.record(), *nodes, RandomId());
-  if (!plan.ok()) return plan.status();
-  ClusterRecord& record = plan->record;
+  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto nodes, AwaitNodes(launcher));
+  ASSIGN_OR_RETURN(auto plan, PlanForming(launcher.record(), nodes, RandomId()));
+  ClusterRecord& record = plan.record;
   absl::Status done = launcher.Save(record);
-  if (done.ok()) done = SendRoster(launcher, plan->found, /*joins=*/false);
-  if (done.ok()) done = SendRoster(launcher, plan->join, /*joins=*/true);
+  if (done.ok()) done = SendRoster(launcher, plan.found, /*joins=*/false);
+  if (done.ok()) done = SendRoster(launcher, plan.join, /*joins=*/true);
   if (!done.ok()) return done;
-  for (const size_t i : plan->join) {
+  for (const size_t i : plan.join) {
     launcher.options().say(record.nodes[i].id + " joined with an empty disk");
   }
-  for (const size_t i : plan->foreign) {
+  for (const size_t i : plan.foreign) {
     launcher.Add(process::Failed(absl::StatusCode::kFailedPrecondition,
                                  {absl::StrCat("the node at ", record.nodes[i].address,
                                                " is not this cluster's ", record.nodes[i].id),
@@ -137,19 +135,17 @@ absl::Status FormHosts(Launcher& launcher) {
   if (record.forming == Forming::kFormed) return absl::OkStatus();
   // With a roster, the directory has adopted a cluster that existed.
   if (record.roster.empty()) {
-    if (absl::Status raised = control::RaiseNewCluster(launcher.cluster()); !raised.ok()) {
-      return raised;
-    }
+    RETURN_IF_ERROR(control::RaiseNewCluster(launcher.cluster()));
   }
   record.forming = Forming::kFormed;
-  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
+  RETURN_IF_ERROR(launcher.Save(record));
   launcher.options().say(absl::StrCat("cluster formed: ", record.nodes.size(), " nodes in ",
                                       record.Azs().size(), " zones"));
   return absl::OkStatus();
 }
 
 absl::Status AwaitHostComputes(Launcher& launcher) {
-  if (absl::Status made = CreateDefaultVolume(launcher); !made.ok()) return made;
+  RETURN_IF_ERROR(CreateDefaultVolume(launcher));
   std::vector<std::string> wanted = VolumesToOpen(launcher.record());
   std::string why;
   absl::Status waited =

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "process/json/fields.h"
+#include "process/status_macros.h"
 #include "quorum/base/checksum.h"
 
 namespace hexad::launcher {
@@ -123,27 +124,25 @@ absl::StatusOr<Bundle> DecodeBundle(std::string_view archive) {
   if (archive.size() > kMaxBundleBytes) {
     return absl::InvalidArgumentError("it is larger than 1 MiB, the limit for a bundle");
   }
-  auto files = ReadTar(archive);
-  if (!files.ok()) return files.status();
+  ASSIGN_OR_RETURN(auto files, ReadTar(archive));
   for (const char* needed : {kManifestFile, "topology.toml", "computes", "env/compute"}) {
-    if (!files->contains(needed)) {
+    if (!files.contains(needed)) {
       return absl::InvalidArgumentError(absl::StrCat("it lacks ", needed));
     }
   }
-  auto manifest = DecodeManifest(files->at(kManifestFile));
-  if (!manifest.ok()) return manifest.status();
-  for (const auto& [path, checksum] : manifest->checksums) {
-    if (!files->contains(path)) return absl::InvalidArgumentError("it lacks " + path);
-    if (Checksum(files->at(path)) != checksum) {
+  ASSIGN_OR_RETURN(auto manifest, DecodeManifest(files.at(kManifestFile)));
+  for (const auto& [path, checksum] : manifest.checksums) {
+    if (!files.contains(path)) return absl::InvalidArgumentError("it lacks " + path);
+    if (Checksum(files.at(path)) != checksum) {
       return absl::InvalidArgumentError(path + " does not match its checksum");
     }
   }
-  for (const auto& [path, contents] : *files) {
-    if (path != kManifestFile && !manifest->checksums.contains(path)) {
+  for (const auto& [path, contents] : files) {
+    if (path != kManifestFile && !manifest.checksums.contains(path)) {
       return absl::InvalidArgumentError(path + " is not listed in its manifest");
     }
   }
-  return Bundle{*std::move(manifest), *std::move(files)};
+  return Bundle{std::move(manifest), std::move(files)};
 }
 
 }  // namespace hexad::launcher

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "proto/node_codec.h"
 #include "quorum/base/check.h"
 
@@ -17,19 +18,18 @@ using NodeResponses = std::vector<absl::StatusOr<v1::NodeDescription>>;
 constexpr int kFormingQuorum = 4;
 
 absl::Status AdoptRoster(const v1::NodeDescription& formed, ClusterRecord& record) {
-  auto roster = proto::RosterFromWire(formed.roster());
-  if (!roster.ok()) return roster.status();
+  ASSIGN_OR_RETURN(auto roster, proto::RosterFromWire(formed.roster()));
   const auto is_listed = [&record](const quorum::RosterNode& seat) {
     const NodeRecord* node = record.FindNode(seat.node.value());
     return node != nullptr && node->az == seat.az.value();
   };
-  if (!std::ranges::all_of(*roster, is_listed)) {
+  if (!std::ranges::all_of(roster, is_listed)) {
     return process::Refused({formed.node() + " belongs to a cluster with other nodes or zones",
                              "its data directory was formed earlier, and is left as it is",
                              "run hexad init with that cluster's --hosts, or empty the directory"});
   }
   record.cluster = formed.cluster();
-  record.roster = *std::move(roster);
+  record.roster = std::move(roster);
   return absl::OkStatus();
 }
 
@@ -77,9 +77,7 @@ absl::StatusOr<FormingPlan> PlanForming(const ClusterRecord& record, const NodeR
   INVARIANT(nodes.size() == record.nodes.size() && new_id != 0);
   FormingPlan plan{record};
   if (record.forming == Forming::kFresh) {
-    if (absl::Status chosen = ChooseIdentity(nodes, new_id, plan.record); !chosen.ok()) {
-      return chosen;
-    }
+    RETURN_IF_ERROR(ChooseIdentity(nodes, new_id, plan.record));
   }
   const auto responses = std::ranges::count_if(nodes, [](const auto& node) { return node.ok(); });
   if (record.forming != Forming::kFormed && responses < kFormingQuorum) {

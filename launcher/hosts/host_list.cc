@@ -83,9 +83,9 @@ absl::StatusOr<HostRecord> ParseHostEntry(const std::string& entry) {
     return process::WrongUsage({ShownInput(zone) + " is not a valid zone",
                                 "a zone is 1 to 32 characters of a-z, 0-9 and -", kHostsExample});
   }
-  const auto name = ParseHostName(has_zone ? entry.substr(equals + 1) : entry, kHostsExample);
-  if (!name.ok()) return name.status();
-  return HostRecord{*name, zone};
+  ASSIGN_OR_RETURN(const auto name,
+                   ParseHostName(has_zone ? entry.substr(equals + 1) : entry, kHostsExample));
+  return HostRecord{name, zone};
 }
 
 bool IsLoopbackHost(const HostRecord& host) {
@@ -104,13 +104,12 @@ absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
   std::vector<HostRecord> hosts;
   std::set<std::string> seen;
   for (const std::string& entry : entries) {
-    const auto host = ParseHostEntry(entry);
-    if (!host.ok()) return host.status();
-    if (!seen.insert(absl::AsciiStrToLower(host->name)).second) {
-      return process::WrongUsage({absl::StrCat("--hosts lists ", host->name, " twice"),
+    ASSIGN_OR_RETURN(const auto host, ParseHostEntry(entry));
+    if (!seen.insert(absl::AsciiStrToLower(host.name)).second) {
+      return process::WrongUsage({absl::StrCat("--hosts lists ", host.name, " twice"),
                                   "a host belongs to one zone", kHostsExample});
     }
-    hosts.push_back(*host);
+    hosts.push_back(host);
   }
   const auto loopback = std::ranges::find_if(hosts, IsLoopbackHost);
   if (loopback != hosts.end() && !std::ranges::all_of(hosts, IsLoopbackHost)) {
@@ -168,7 +167,7 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
          "port from 1024 to 65535",
          "--serve postgres   or   --serve postgres:shop:7433"});
   }
-  if (absl::Status named = CheckVolumeName(server.volume); !named.ok()) return named;
+  RETURN_IF_ERROR(CheckVolumeName(server.volume));
   return server;
 }
 

@@ -160,10 +160,9 @@ absl::Status CheckSystemdHost() {
 
 absl::StatusOr<gid_t> EnsureServiceUser() {
   if (getpwnam(kServiceUser) == nullptr) {
-    absl::Status added = RunTool({"/usr/sbin/useradd", "--system", "--user-group", "--home-dir",
-                                  "/var/lib/hexad", "--shell", "/usr/sbin/nologin", kServiceUser},
-                                 "create the system user hexad, then join again");
-    if (!added.ok()) return added;
+    RETURN_IF_ERROR(RunTool({"/usr/sbin/useradd", "--system", "--user-group", "--home-dir",
+                             "/var/lib/hexad", "--shell", "/usr/sbin/nologin", kServiceUser},
+                            "create the system user hexad, then join again"));
   }
   const passwd* user = getpwnam(kServiceUser);
   if (user != nullptr) return user->pw_gid;
@@ -223,7 +222,7 @@ absl::Status InstallFiles(const Bundle& bundle, const std::optional<Manifest>& b
                           std::optional<gid_t> group, const JoinResult& result) {
   for (const auto& [path, contents] : bundle.files) {
     if (path == kManifestFile) continue;
-    if (absl::Status done = InstallFile(path, contents, group, result); !done.ok()) return done;
+    RETURN_IF_ERROR(InstallFile(path, contents, group, result));
   }
   for (const auto& [path, checksum] : before.value_or(Manifest()).checksums) {
     const std::string file = absl::StrCat(result.directory, "/", path);
@@ -265,26 +264,23 @@ absl::Status SwitchUnits(const std::string& action, const std::set<std::string>&
 }  // namespace
 
 absl::StatusOr<JoinResult> JoinHost(const JoinRequest& request) {
-  const auto bundle = LoadBundle(request.bundle);
-  if (!bundle.ok()) return bundle.status();
+  ASSIGN_OR_RETURN(const auto bundle, LoadBundle(request.bundle));
   const bool with_systemd = request.root.empty();
   const std::string directory =
       std::filesystem::path(with_systemd ? "/" : request.root) / "etc/hexad";
-  const auto before = CheckSuccessor(request, bundle->manifest, directory);
-  if (!before.ok()) return before.status();
-  JoinResult result = PlanJoin(*bundle, *before, directory);
+  ASSIGN_OR_RETURN(const auto before, CheckSuccessor(request, bundle.manifest, directory));
+  JoinResult result = PlanJoin(bundle, before, directory);
   if (request.dry_run) return result;
   std::optional<gid_t> group;
   if (with_systemd) {
-    if (absl::Status usable = CheckSystemdHost(); !usable.ok()) return usable;
-    const auto created = EnsureServiceUser();
-    if (!created.ok()) return created.status();
-    group = *created;
-    if (absl::Status off = SwitchUnits("disable", result.disabled); !off.ok()) return off;
+    RETURN_IF_ERROR(CheckSystemdHost());
+    ASSIGN_OR_RETURN(const auto created, EnsureServiceUser());
+    group = created;
+    RETURN_IF_ERROR(SwitchUnits("disable", result.disabled));
   }
   // A stricter umask would hide a new file from its readers until SetAccess.
   const mode_t old_umask = umask(022);
-  absl::Status status = InstallFiles(*bundle, *before, group, result);
+  absl::Status status = InstallFiles(bundle, before, group, result);
   if (status.ok() && with_systemd) status = RequireMountedDisks(result.units);
   umask(old_umask);
   if (status.ok() && with_systemd) status = SwitchUnits("enable", result.units);

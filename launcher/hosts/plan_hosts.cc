@@ -248,7 +248,7 @@ absl::Status AddTables(const HostedServer& wanted, ClusterRecord& record) {
 
 absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
   for (const std::string& volume : request.no_serve) {
-    if (absl::Status named = CheckVolumeName(volume); !named.ok()) return named;
+    RETURN_IF_ERROR(CheckVolumeName(volume));
     const auto is_named = [&](const HostedServer& server) { return server.volume == volume; };
     if (std::erase_if(record.deployment.servers, is_named) +
             std::erase(record.deployment.dynamodb.volumes, volume) ==
@@ -257,10 +257,9 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
     }
   }
   for (const std::string& text : request.serve) {
-    const auto server = ParseHostedServer(text);
-    if (!server.ok()) return server.status();
-    RETURN_IF_ERROR(server->engine == "dynamodb" ? AddTables(*server, record)
-                                                 : AddServer(*server, record));
+    ASSIGN_OR_RETURN(const auto server, ParseHostedServer(text));
+    RETURN_IF_ERROR(server.engine == "dynamodb" ? AddTables(server, record)
+                                                : AddServer(server, record));
   }
   return absl::OkStatus();
 }
@@ -306,16 +305,14 @@ absl::StatusOr<HostsPlan> PlanNodes(const InitRequest& request, const ClusterRec
         {"a new cluster needs --hosts", "",
          process::Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
   }
-  const auto hosts = ParseHostList(*request.hosts);
-  if (!hosts.ok()) return hosts.status();
+  ASSIGN_OR_RETURN(const auto hosts, ParseHostList(*request.hosts));
   if (before == nullptr) {
-    auto record = PlanFounders(*hosts);
-    if (!record.ok()) return record.status();
-    record->deployment.insecure = request.insecure;
-    return HostsPlan{*std::move(record)};
+    ASSIGN_OR_RETURN(auto record, PlanFounders(hosts));
+    record.deployment.insecure = request.insecure;
+    return HostsPlan{std::move(record)};
   }
   HostsPlan plan{*before};
-  if (absl::Status changed = ChangeHosts(*hosts, plan); !changed.ok()) return changed;
+  RETURN_IF_ERROR(ChangeHosts(hosts, plan));
   return plan;
 }
 
@@ -360,7 +357,7 @@ absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRec
   auto plan = PlanNodes(request, before);
   if (!plan.ok()) return plan.status();
   ClusterRecord& record = plan->record;
-  if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
+  RETURN_IF_ERROR(ChangeServers(request, record));
   if (request.rename) RETURN_IF_ERROR(RenameHosts(*request.rename, *plan));
   for (const std::string& text : request.programs)
     RETURN_IF_ERROR(AddPrograms(text, record.deployment));

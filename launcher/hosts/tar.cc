@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 
 namespace hexad::launcher {
@@ -133,11 +134,10 @@ absl::StatusOr<TarFiles> ReadTar(std::string_view archive) {
     if (!size || OctalField(header, kTarChecksum) != HeaderChecksum(header)) {
       return absl::InvalidArgumentError("a tar header is damaged");
     }
-    const auto path = PathInHeader(header);
-    if (!path.ok()) return path.status();
+    ASSIGN_OR_RETURN(const auto path, PathInHeader(header));
     if (PaddedSize(*size) > archive.size()) break;
-    if (!path->empty() && !files.emplace(*path, archive.substr(0, *size)).second) {
-      return absl::InvalidArgumentError(absl::StrCat("it contains ", *path, " twice"));
+    if (!path.empty() && !files.emplace(path, archive.substr(0, *size)).second) {
+      return absl::InvalidArgumentError(absl::StrCat("it contains ", path, " twice"));
     }
     archive.remove_prefix(PaddedSize(*size));
   }

@@ -73,10 +73,10 @@ absl::Status KeepSecrets(const ClusterDir& dir, JobSpec& spec) {
   if (mkdir(dir.secrets_folder().c_str(), 0700) != 0 && errno != EEXIST) {
     return absl::ErrnoToStatus(errno, "cannot create " + dir.secrets_folder());
   }
-  auto saved = backup::SaveSecrets(backup->location, SavedCredentialsPath(dir, spec.volume),
-                                   SavedKeyPath(dir, spec.volume));
-  if (!saved.ok()) return saved.status();
-  backup->location = *std::move(saved);
+  ASSIGN_OR_RETURN(auto saved,
+                   backup::SaveSecrets(backup->location, SavedCredentialsPath(dir, spec.volume),
+                                       SavedKeyPath(dir, spec.volume)));
+  backup->location = std::move(saved);
   return absl::OkStatus();
 }
 
@@ -122,17 +122,16 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
 
   std::optional<ClusterDir> dir;
   if (!fs::is_regular_file(whole, error)) {
-    auto opened = ClusterDir::Open(shown);
-    if (!opened.ok()) return opened.status();
-    if (absl::Status idle = opened->CheckNotRecovering(); !idle.ok()) return idle;
-    dir = *std::move(opened);
+    ASSIGN_OR_RETURN(auto opened, ClusterDir::Open(shown));
+    RETURN_IF_ERROR(opened.CheckNotRecovering());
+    dir = std::move(opened);
     peer.tls_dir = dir->tls_dir().empty() ? "" : peer.path + "/admin";
   }
-  auto cluster =
+  ASSIGN_OR_RETURN(
+      auto cluster,
       dir ? absl::StatusOr<control::Cluster>(LocalCluster(*dir, options).cluster())
-          : control::Cluster::Open(shown, {options.say, options.interrupted}, peer.tls_dir);
-  if (!cluster.ok()) return cluster.status();
-  auto nodes = cluster->ConnectNodes();
+          : control::Cluster::Open(shown, {options.say, options.interrupted}, peer.tls_dir));
+  auto nodes = cluster.ConnectNodes();
   // The suggested command is for the cluster of --dir, which may be another one.
   if (absl::IsUnavailable(nodes.status())) {
     const process::Story story = process::StoryOf(nodes.status());
@@ -142,9 +141,8 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
                             story.why, dir ? process::Command({"up", "--dir", shown}) : ""});
   }
   if (!nodes.ok()) return nodes.status();
-  absl::Status level = control::RequireLevel(*cluster, kJobsLevel, "a backup or a mirror");
-  if (!level.ok()) return level;
-  return JobCluster(std::move(dir), *std::move(cluster), std::move(peer),
+  RETURN_IF_ERROR(control::RequireLevel(cluster, kJobsLevel, "a backup or a mirror"));
+  return JobCluster(std::move(dir), std::move(cluster), std::move(peer),
                     control::JobRegisters(*std::move(nodes)), std::move(options));
 }
 
@@ -174,20 +172,19 @@ absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
 absl::StatusOr<JobSpec> JobCluster::Read(const JobId& id) const {
   auto spec = registers_.Read(id);
   if (!spec.ok()) return spec;
-  if (absl::Status own = CheckOwn(*spec); !own.ok()) return own;
+  RETURN_IF_ERROR(CheckOwn(*spec));
   return spec;
 }
 
 absl::StatusOr<JobSpec> JobCluster::Register(JobSpec spec) const {
-  if (absl::Status own = CheckOwn(spec); !own.ok()) return own;
+  RETURN_IF_ERROR(CheckOwn(spec));
   if (is_local()) {
-    auto home = IdentityOfDirectory(dir_->folder());
-    if (!home.ok()) return home.status();
-    spec.home = *std::move(home);
-    if (absl::Status made = MakeRunnerFolder(*dir_); !made.ok()) return made;
+    ASSIGN_OR_RETURN(auto home, IdentityOfDirectory(dir_->folder()));
+    spec.home = std::move(home);
+    RETURN_IF_ERROR(MakeRunnerFolder(*dir_));
   }
   if (dir_) {
-    if (absl::Status kept = KeepSecrets(*dir_, spec); !kept.ok()) return kept;
+    RETURN_IF_ERROR(KeepSecrets(*dir_, spec));
   }
   ASSIGN_OR_RETURN(spec, registers_.Write(std::move(spec)));
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(cluster_, spec.volume));
@@ -277,10 +274,9 @@ absl::Status JobCluster::Stop(const JobId& id, std::optional<TimelineId> timelin
   const process::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
                            process::Command({"doctor"}), options_.interrupted};
   status = process::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
-    const auto job = registers_.Look(id);
-    if (!job.ok()) return job.status();
-    if (!job->report.has_value() || job->spec.ok()) return true;  // or it was started again
-    const JobReport& report = *job->report;
+    ASSIGN_OR_RETURN(const auto job, registers_.Look(id));
+    if (!job.report.has_value() || job.spec.ok()) return true;  // or it was started again
+    const JobReport& report = *job.report;
     const bool is_dead = is_local() && report.runner == control::kLocalRunner &&
                          dir_->StateOf(kRunner) == ProcessState::kDown;
     if (!is_dead && IsHeld(report) && report.IsFresh(compute::WallClockNow())) {

@@ -10,6 +10,7 @@
 #include "control/callers.h"
 #include "control/servers/manager_report.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -37,9 +38,8 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
       running.insert("the compute on " + host.name);
     }
   }
-  const auto callers = control::ListCallers(cluster, kTimeout);
-  if (!callers.ok()) return callers.status();
-  for (const proto::Caller& caller : *callers) {
+  ASSIGN_OR_RETURN(const auto callers, control::ListCallers(cluster, kTimeout));
+  for (const proto::Caller& caller : callers) {
     const bool may_write = !caller.volume.empty() || caller.kind == control::kManagerCaller;
     if (caller.connected || (may_write && caller.idle_ms < kStoppedAfterMs)) {
       running.insert(absl::StrCat("a ", caller.kind, " on ", caller.host));

@@ -12,17 +12,17 @@
 #include "control/recovery/plan_json.h"
 #include "launcher/repair/empty_folder.h"
 #include "launcher/serving.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
 
 absl::StatusOr<LocalHost> LocalHost::Create(Launcher& launcher, ShowProgress progress) {
-  auto nodes = launcher.cluster().ToNodes(launcher.record().Topology().nodes);
-  if (!nodes.ok()) return nodes.status();
+  ASSIGN_OR_RETURN(auto nodes, launcher.cluster().ToNodes(launcher.record().Topology().nodes));
   LocalHost host;
   host.launcher_ = &launcher;
   host.progress_ = std::move(progress);
-  host.nodes_ = *std::move(nodes);
+  host.nodes_ = std::move(nodes);
   return host;
 }
 
@@ -55,7 +55,7 @@ absl::StatusOr<std::string> LocalHost::SetDataAside(const NodeId& node) {
     return absl::FailedPreconditionError(name + " is on another host, where its data stays");
   }
   if (launcher_->StateOf(name) != ProcessState::kDown) {
-    if (absl::Status killed = launcher_->Kill({name}); !killed.ok()) return killed;
+    RETURN_IF_ERROR(launcher_->Kill({name}));
   }
   emptied_.push_back(name);
   return launcher::SetDataAside(*launcher_, name);
@@ -77,9 +77,9 @@ absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
     if (state == ProcessState::kDown) down.push_back(node.value());
     if (state == ProcessState::kPaused) paused.push_back(node.value());
   }
-  if (absl::Status resumed = launcher_->Resume(paused); !resumed.ok()) return resumed;
+  RETURN_IF_ERROR(launcher_->Resume(paused));
   const size_t known = launcher_->troubles().size();
-  if (absl::Status started = launcher_->StartEach(down); !started.ok()) return started;
+  RETURN_IF_ERROR(launcher_->StartEach(down));
   for (size_t i = known; i < launcher_->troubles().size(); ++i) {
     Say(std::string(launcher_->troubles()[i].message()));
   }
@@ -98,20 +98,17 @@ absl::Status LocalHost::Clone(const backtrack::CloneOptions& options) {
 }
 
 absl::StatusOr<Lsn> LocalHost::Open(const std::string& volume) {
-  const auto lock = launcher_->Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher_->Lock().status());
   const ClusterRecord& record = launcher_->record();
-  const auto cluster = ConnectionsOf(launcher_->dir(), record.Topology())
-                           .ConnectEngineUnchecked(control::kNodeTimeout);
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, ConnectionsOf(launcher_->dir(), record.Topology())
+                                           .ConnectEngineUnchecked(control::kNodeTimeout));
   compute::OpenOptions options;
   // A writer that was started during the rebuild must not be fenced.
   options.read_only = std::ranges::any_of(
       launcher_->InState(ProcessState::kUp),
       [&](const std::string& name) { return record.FindNode(name) == nullptr; });
-  const auto open = (*cluster)->Open(volume, options);
-  if (!open.ok()) return open.status();
-  return (*open)->vdl();
+  ASSIGN_OR_RETURN(const auto open, cluster->Open(volume, options));
+  return open->vdl();
 }
 
 absl::Status LocalHost::Progress(uint64_t segments_rebuilt, uint64_t segments) {

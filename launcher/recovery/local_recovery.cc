@@ -20,6 +20,7 @@
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -47,7 +48,7 @@ absl::Status AdoptNewCluster(Launcher& launcher, const control::Plan& plan) {
   record.roster = plan.Roster();
   for (NodeRecord& node : record.nodes)
     node.incarnation = plan.FindNode(NodeId(node.id))->disk.value();
-  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
+  RETURN_IF_ERROR(launcher.Save(record));
   std::error_code error;
   std::filesystem::rename(launcher.dir().recovery_file(), launcher.dir().rebuilding_file(), error);
   return absl::ErrnoToStatus(error.value(), "cannot rename " + launcher.dir().recovery_file());
@@ -116,7 +117,7 @@ control::WriterPositions AskMounts(const control::Cluster& cluster) {
 
 absl::Status StopWriters(Launcher& launcher) {
   if (launcher.record().on_hosts()) return CheckHostWritersStopped(launcher);
-  if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
+  RETURN_IF_ERROR(HealFaults(launcher));
   ProcessNames restarted = SupervisorNames(launcher.dir());
   restarted.emplace_back(kRunner);
   restarted.insert(restarted.begin(), kEndpoint);  // first, because it starts supervisors
@@ -135,7 +136,7 @@ absl::Status StopWriters(Launcher& launcher) {
     return launcher.record().FindNode(name) != nullptr ||
            launcher.StateOf(name) == ProcessState::kDown;
   });
-  if (absl::Status killed = launcher.Kill(writers); !killed.ok()) return killed;
+  RETURN_IF_ERROR(launcher.Kill(writers));
   return launcher.StopStrays();
 }
 
@@ -145,12 +146,10 @@ std::string ReportFile(const ClusterDir& dir, const control::Plan& plan) {
 }
 
 absl::StatusOr<StoredPlans> ReadStoredPlans(const ClusterDir& dir) {
-  auto unfinished = ReadPlanFile(dir.recovery_file());
-  if (!unfinished.ok()) return unfinished.status();
-  if (unfinished->has_value()) return StoredPlans{*std::move(unfinished), std::nullopt};
-  auto rebuilding = ReadPlanFile(dir.rebuilding_file());
-  if (!rebuilding.ok()) return rebuilding.status();
-  return StoredPlans{std::nullopt, *std::move(rebuilding)};
+  ASSIGN_OR_RETURN(auto unfinished, ReadPlanFile(dir.recovery_file()));
+  if (unfinished.has_value()) return StoredPlans{std::move(unfinished), std::nullopt};
+  ASSIGN_OR_RETURN(auto rebuilding, ReadPlanFile(dir.rebuilding_file()));
+  return StoredPlans{std::nullopt, std::move(rebuilding)};
 }
 
 control::WriterPositions AskWriters(Launcher& launcher) {
@@ -168,9 +167,8 @@ control::WriterPositions AskWriters(Launcher& launcher) {
 absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
                                            const control::WriterPositions& writers,
                                            const std::optional<control::Plan>& unfinished) {
-  auto host = LocalHost::Create(launcher);
-  if (!host.ok()) return host.status();
-  auto plan = control::PlanRecovery(*host, writers, unfinished);
+  ASSIGN_OR_RETURN(auto host, LocalHost::Create(launcher));
+  auto plan = control::PlanRecovery(host, writers, unfinished);
   if (plan.ok()) return plan;
   return process::Failed(
       plan.status().code(),
@@ -180,10 +178,9 @@ absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
 }
 
 absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan) {
-  auto host = LocalHost::Create(launcher);
-  if (!host.ok()) return host.status();
-  const absl::Status same = control::CheckResumable(*host, plan);
-  if (!same.ok()) host->Say(absl::StrCat(same.message(), ": a new plan is needed"));
+  ASSIGN_OR_RETURN(auto host, LocalHost::Create(launcher));
+  const absl::Status same = control::CheckResumable(host, plan);
+  if (!same.ok()) host.Say(absl::StrCat(same.message(), ": a new plan is needed"));
   return same.ok();
 }
 
@@ -195,9 +192,8 @@ absl::Status StartPlannedNodes(Launcher& launcher, const control::Plan& plan) {
 absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::Plan& agreed,
                                             const control::WriterPositions& writers,
                                             const std::optional<control::Plan>& unfinished) {
-  auto host = LocalHost::Create(launcher);
-  if (!host.ok()) return host.status();
-  if (absl::Status stopped = StopWriters(launcher); !stopped.ok()) return stopped;
+  ASSIGN_OR_RETURN(auto host, LocalHost::Create(launcher));
+  RETURN_IF_ERROR(StopWriters(launcher));
   auto plan = PlanRecovery(launcher, writers, unfinished);
   if (!plan.ok()) return plan;
   if (control::IsWorse(*plan, agreed)) {
@@ -206,9 +202,9 @@ absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::P
                              process::Command({"recover"})});
   }
   if (launcher.record().on_hosts()) {
-    if (absl::Status run = CheckHostNodesRun(*plan); !run.ok()) return run;
+    RETURN_IF_ERROR(CheckHostNodesRun(*plan));
   }
-  if (absl::Status stored = host->Store(*plan); !stored.ok()) return stored;
+  RETURN_IF_ERROR(host.Store(*plan));
   return plan;
 }
 

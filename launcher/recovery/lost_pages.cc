@@ -22,6 +22,7 @@
 #include "launcher/serving.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -33,10 +34,9 @@ constexpr Duration kZeroingTimeout = Duration::Seconds(30);
 absl::StatusOr<std::shared_ptr<compute::Volume>> OpenVolume(Launcher& launcher,
                                                             const std::string& name,
                                                             const compute::OpenOptions& options) {
-  const auto cluster = ConnectionsOf(launcher.dir(), launcher.record().Topology())
-                           .ConnectEngineUnchecked(control::kNodeTimeout);
-  if (!cluster.ok()) return cluster.status();
-  return (*cluster)->Open(name, options);
+  ASSIGN_OR_RETURN(const auto cluster, ConnectionsOf(launcher.dir(), launcher.record().Topology())
+                                           .ConnectEngineUnchecked(control::kNodeTimeout));
+  return cluster->Open(name, options);
 }
 
 // DATA_LOSS means that every member has refused the page as damaged.
@@ -88,10 +88,9 @@ absl::StatusOr<std::vector<LostPage>> ScanVolume(Launcher& launcher,
                                                  const ShowProgress& progress) {
   compute::OpenOptions options;
   options.read_only = true;
-  const auto volume = OpenVolume(launcher, scanned.name, options);
-  if (!volume.ok()) return volume.status();
-  const auto view = (*volume)->PinReadPoint();
-  const uint64_t end = std::min(scanned.pages_seen, (*volume)->pages_with_pg());
+  ASSIGN_OR_RETURN(const auto volume, OpenVolume(launcher, scanned.name, options));
+  const auto view = volume->PinReadPoint();
+  const uint64_t end = std::min(scanned.pages_seen, volume->pages_with_pg());
   std::set<PageNo> unreadable;
   for (uint64_t next = 0; next < end;) {
     if (launcher.options().interrupted()) return absl::CancelledError("interrupted");
@@ -99,12 +98,11 @@ absl::StatusOr<std::vector<LostPage>> ScanVolume(Launcher& launcher,
     while (next < end && pages.size() < kPagesPerRead) {
       pages.emplace_back(static_cast<uint32_t>(next++));
     }
-    absl::Status read = AddUnreadable(**volume, pages, view->read_point(), unreadable);
-    if (!read.ok()) return read;
+    RETURN_IF_ERROR(AddUnreadable(*volume, pages, view->read_point(), unreadable));
     if (progress) progress(next, end);
   }
   if (unreadable.empty()) return std::vector<LostPage>();
-  return WithFiles(**volume, view->read_point(), unreadable);
+  return WithFiles(*volume, view->read_point(), unreadable);
 }
 
 absl::Status RecordZeroing(const ClusterDir& dir, const std::string& volume,
@@ -112,13 +110,12 @@ absl::Status RecordZeroing(const ClusterDir& dir, const std::string& volume,
   std::error_code error;  // the write reports it
   std::filesystem::create_directory(dir.recovery_folder(), error);
   const std::string path = ZeroedPagesFile(dir);
-  auto text = std::filesystem::exists(path, error) ? process::ReadFile(path) : std::string();
-  if (!text.ok()) return text.status();
+  ASSIGN_OR_RETURN(auto text,
+                   std::filesystem::exists(path, error) ? process::ReadFile(path) : std::string());
   const std::string now = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
   for (const LostPage& lost : pages)
-    absl::StrAppend(&*text, now, " ", volume, " ", Describe(lost), "\n");
-  absl::Status written = process::WriteFileAtomically(path, *text);
-  if (!written.ok()) return written;
+    absl::StrAppend(&text, now, " ", volume, " ", Describe(lost), "\n");
+  RETURN_IF_ERROR(process::WriteFileAtomically(path, text));
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const int failure = file >= 0 && syncfs(file) == 0 ? 0 : errno;  // the new names too
   if (file >= 0) close(file);
@@ -165,20 +162,18 @@ absl::Status ZeroLostPages(Launcher& launcher, const std::string& name,
     return absl::DataLossError(
         "page 0 is lost, and with zeros there the next writer would format the volume");
   }
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher.Lock().status());
   const control::ClusterPicture cluster = Look(launcher.cluster());
   const auto seen = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (seen != cluster.volumes.end() && !seen->writer.empty()) {
-    if (absl::Status stopped = StopWriters(launcher); !stopped.ok()) return stopped;
+    RETURN_IF_ERROR(StopWriters(launcher));
   }
-  const auto volume = OpenVolume(launcher, name, {});
-  if (!volume.ok()) return volume.status();
+  ASSIGN_OR_RETURN(const auto volume, OpenVolume(launcher, name, {}));
   absl::Status status = RecordZeroing(launcher.dir(), name, pages);
   for (size_t next = 0; status.ok() && next < pages.size();) {
     std::vector<PageNo> batch;
     while (next < pages.size() && batch.size() < kPagesPerRead) batch.push_back(pages[next++].page);
-    status = ZeroIfUnreadable(**volume, batch);
+    status = ZeroIfUnreadable(*volume, batch);
   }
   return status;
 }

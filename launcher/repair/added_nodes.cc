@@ -13,6 +13,7 @@
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -67,7 +68,7 @@ absl::Status StartAndJoin(Launcher& launcher, const ClusterRecord& with, const s
 
 absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string& id,
                                     const std::string& az) {
-  if (absl::Status free = CheckIdIsFree(launcher, id); !free.ok()) return free;
+  RETURN_IF_ERROR(CheckIdIsFree(launcher, id));
   const ClusterRecord& record = launcher.record();
   const std::vector<std::string> azs = record.Azs();
   if (std::ranges::count(azs, az) == 0) {
@@ -102,7 +103,7 @@ absl::Status AddNode(Launcher& launcher, const NodeRecord& node) {
   with.nodes.push_back(node);
   absl::Status added = StartAndJoin(launcher, with, node.id);
   if (added.ok()) return added;
-  if (absl::Status undone = RemoveNode(launcher, node.id); !undone.ok()) return undone;
+  RETURN_IF_ERROR(RemoveNode(launcher, node.id));
   return added;
 }
 
@@ -139,8 +140,8 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
 }
 
 absl::Status RemoveNode(Launcher& launcher, const std::string& id) {
-  if (absl::Status stopped = launcher.Stop({id}); !stopped.ok()) return stopped;
-  if (absl::Status wiped = launcher.dir().WipeData(id); !wiped.ok()) return wiped;
+  RETURN_IF_ERROR(launcher.Stop({id}));
+  RETURN_IF_ERROR(launcher.dir().WipeData(id));
   std::error_code stays;  // an empty folder does no harm, and may be a mount point
   std::filesystem::remove(launcher.dir().data_folder(id), stays);
   ClusterRecord without = launcher.record();

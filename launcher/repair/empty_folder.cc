@@ -6,12 +6,13 @@
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/folder_processes.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 
 absl::StatusOr<std::string> SetDataAside(const Launcher& launcher, const std::string& node) {
   const std::string folder = launcher.dir().data_folder(node);
-  if (absl::Status unused = CheckNobodyUses(folder); !unused.ok()) return unused;
+  RETURN_IF_ERROR(CheckNobodyUses(folder));
   if (HoldsNoStore(folder)) return std::string();
   std::error_code error;
   std::string aside = MoveStoreAside(folder, error);

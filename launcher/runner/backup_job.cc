@@ -92,29 +92,27 @@ class BackupJob final : public RunningJob {
     std::stop_source run;
     const std::stop_callback link(stop_token(), [&run] { run.request_stop(); });
     wants_restart_ = false;
-    const auto site = cluster_.ConnectSite(run.get_token());
-    if (!site.ok()) return site.status();
+    ASSIGN_OR_RETURN(const auto site, cluster_.ConnectSite(run.get_token()));
     // Before the store, whose errors would hide that the volume is gone.
-    absl::Status status = follow::FindTimeline(**site, spec_.volume, spec_.timeline).status();
+    absl::Status status = follow::FindTimeline(*site, spec_.volume, spec_.timeline).status();
     if (absl::IsNotFound(status)) SetEnded(status);
     control::ServerRegister server(cluster_.cluster(), spec_.volume);
     // A mere restart needs no listing.
     last_base_ = {Report().backup.restorable_from != CommitTime(), 0};
     if (status.ok()) status = ReadSettings(server);
     if (!status.ok()) return status;
-    const auto restored = cluster_.registers().ReadRestored(spec_.volume, spec_.timeline);
-    if (!restored.ok()) return restored.status();
-    const auto store = backup::OpenArchive(work().location, abort_.get_token());
-    if (!store.ok()) return store.status();
+    ASSIGN_OR_RETURN(const auto restored,
+                     cluster_.registers().ReadRestored(spec_.volume, spec_.timeline));
+    ASSIGN_OR_RETURN(const auto store, backup::OpenArchive(work().location, abort_.get_token()));
 
-    const backup::SeriesReader series(**store, {spec_.volume, current.backup()->series});
-    backup::ArchiverOptions options = Options(run, **store);
-    options.info = {.cluster = (*site)->cluster().id(),
+    const backup::SeriesReader series(*store, {spec_.volume, current.backup()->series});
+    backup::ArchiverOptions options = Options(run, *store);
+    options.info = {.cluster = site->cluster().id(),
                     .timeline = spec_.timeline,
-                    .restored_from = {restored->series, restored->source_timeline},
+                    .restored_from = {restored.series, restored.source_timeline},
                     .keep = work().keep};
-    status = backup::RunArchiver(**site, series, spec_.timeline, options);
-    if (const absl::Status keys = (*store)->RefreshKeys(/*all=*/false); !keys.ok()) {
+    status = backup::RunArchiver(*site, series, spec_.timeline, options);
+    if (const absl::Status keys = store->RefreshKeys(/*all=*/false); !keys.ok()) {
       Log(absl::StrCat("the key object was not checked: ", keys.message()));
     }
     if (run.stop_requested()) return absl::OkStatus();
@@ -247,9 +245,8 @@ class BackupJob final : public RunningJob {
 
   absl::Status WithSeries(const std::string& id,
                           absl::FunctionRef<absl::Status(const backup::SeriesReader&)> use) const {
-    const auto store = backup::OpenArchive(work().location, stop_token());
-    if (!store.ok()) return store.status();
-    return use(backup::SeriesReader(**store, {spec_.volume, id}));
+    ASSIGN_OR_RETURN(const auto store, backup::OpenArchive(work().location, stop_token()));
+    return use(backup::SeriesReader(*store, {spec_.volume, id}));
   }
 
   // The series may have been replaced meanwhile.
@@ -265,16 +262,16 @@ class BackupJob final : public RunningJob {
     bool is_sound = false;
     listed_ = WithSeries(id, [&](const backup::SeriesReader& series) {
       const uint64_t images = images_;
-      auto pass = backup::MaintenancePass::Begin(series, work().keep, WallClockNow());
-      if (!pass.ok()) return pass.status();
-      if (!work().refreshes) pass->ForgetRefreshes();
+      ASSIGN_OR_RETURN(auto pass,
+                       backup::MaintenancePass::Begin(series, work().keep, WallClockNow()));
+      if (!work().refreshes) pass.ForgetRefreshes();
       // Before any remedy: an archiver that restarts reads it. A full store must still be expired.
-      saved_ = pass->SaveCatalog();
+      saved_ = pass.SaveCatalog();
       // Between a jump and its image, the newest state cannot be restored.
       const bool is_steady = IsReady(before) && Report().backup.has_base && images == images_;
-      is_sound = !IsReady(before) || (is_steady && ApplyDiagnosis(id, *pass, before));
-      if (work().location.may_delete) expired_ = Expire(*pass);
-      if (work().refreshes) Refresh(id, *pass);
+      is_sound = !IsReady(before) || (is_steady && ApplyDiagnosis(id, pass, before));
+      if (work().location.may_delete) expired_ = Expire(pass);
+      if (work().refreshes) Refresh(id, pass);
       return absl::OkStatus();
     });
     if (listed_.ok() || is_stopping()) return is_sound;
@@ -339,9 +336,8 @@ class BackupJob final : public RunningJob {
       if (work().verification == control::Verification::kSample) {
         return backup::VerifySample(series, compute::RandomNumber());
       }
-      const auto scratch = backup::CreateScratchFile(state_dir_, kScratchPercent);
-      if (!scratch.ok()) return scratch.status();
-      return backup::Verify(series, backup::VerifyDepth::kNewest, **scratch, [](const auto&) {});
+      ASSIGN_OR_RETURN(const auto scratch, backup::CreateScratchFile(state_dir_, kScratchPercent));
+      return backup::Verify(series, backup::VerifyDepth::kNewest, *scratch, [](const auto&) {});
     };
     auto verified = verify();
     // It may have listed the series between a gap or a backtrack and the image that follows.

@@ -57,9 +57,9 @@ class MirrorSites {
                                         absl::FunctionRef<absl::StatusOr<JobCluster>()> open) {
     if (const auto known = sites_.find(label); known != sites_.end()) return known->second.get();
     const absl::StatusOr<JobCluster> cluster = open();
-    auto site = cluster.ok() ? cluster->ConnectSite(stop_.get_token()) : cluster.status();
-    if (!site.ok()) return site.status();
-    return (sites_[label] = *std::move(site)).get();
+    ASSIGN_OR_RETURN(auto site,
+                     cluster.ok() ? cluster->ConnectSite(stop_.get_token()) : cluster.status());
+    return (sites_[label] = std::move(site)).get();
   }
 
   const JobCluster& own_;
@@ -106,9 +106,8 @@ class MirrorJob final : public RunningJob {
   }
 
   absl::Status Step(MirrorSites& sites) {
-    const auto local = sites.Local();
-    if (!local.ok()) return local.status();
-    const auto volume = follow::Inspect(**local, spec_.volume);
+    ASSIGN_OR_RETURN(const auto local, sites.Local());
+    const auto volume = follow::Inspect(*local, spec_.volume);
     if (absl::IsNotFound(volume.status()) || (volume.ok() && volume->timeline != spec_.timeline)) {
       SetEnded(
           absl::NotFoundError(absl::StrCat("volume ", spec_.volume, " was dropped or recovered")));
@@ -120,7 +119,7 @@ class MirrorJob final : public RunningJob {
       Succeeded();
       return absl::OkStatus();
     }
-    return MonotonicNow() >= retry_at_ ? FollowSomePeer(sites, **local) : absl::OkStatus();
+    return MonotonicNow() >= retry_at_ ? FollowSomePeer(sites, *local) : absl::OkStatus();
   }
 
   void NoteRole(const quorum::ReplicationState& state) {
@@ -262,9 +261,8 @@ class MirrorJob final : public RunningJob {
 
   absl::Status CompareWith(MirrorSites& sites, const control::Peer& peer) const {
     const auto local = sites.Local();
-    const auto remote = local.ok() ? sites.Of(peer) : local;
-    if (!remote.ok()) return remote.status();
-    const auto demotion = mirror::DemoteSuperseded(**local, **remote, spec_.volume);
+    ASSIGN_OR_RETURN(const auto remote, local.ok() ? sites.Of(peer) : local);
+    const auto demotion = mirror::DemoteSuperseded(**local, *remote, spec_.volume);
     if (!demotion.ok() || *demotion == mirror::Demotion::kNone) return demotion.status();
     if (*demotion == mirror::Demotion::kImpossible) {
       return absl::FailedPreconditionError("its volume is a primary too, of an unrelated history");

@@ -22,6 +22,7 @@
 #include "launcher/starter.h"
 #include "process/log_rotation.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "proto/caller.h"
 #include "proto/tls/program_tls.h"
 
@@ -124,10 +125,9 @@ class Runner {
   }
 
   absl::Status List() {
-    const auto jobs = cluster_->registers().List();
-    if (!jobs.ok()) return jobs.status();
+    ASSIGN_OR_RETURN(const auto jobs, cluster_->registers().List());
     for (auto& [id, slot] : slots_) {
-      if (std::ranges::count(*jobs, id, &control::JobStatus::id) != 0) continue;
+      if (std::ranges::count(jobs, id, &control::JobStatus::id) != 0) continue;
       slot.spec = absl::NotFoundError("removed");
       slot.claim.Observe(std::nullopt, MonotonicNow());
     }
@@ -136,7 +136,7 @@ class Runner {
       return absl::IsNotFound(slot.spec.status()) && slot.job == nullptr &&
              !slot.claim.observed().has_value();
     });
-    for (const control::JobStatus& job : *jobs) {
+    for (const control::JobStatus& job : jobs) {
       JobSlot& slot =
           slots_.try_emplace(job.id, JobSlot{control::JobClaim(options_.name)}).first->second;
       slot.claim.Observe(job.report, MonotonicNow());
@@ -283,8 +283,8 @@ absl::Status LockRunner(FileLock& lock) {
 
 absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& launcher) {
   // This process does not listen.
-  const auto tls = proto::tls::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0");
-  if (!tls.ok()) return tls.status();
+  RETURN_IF_ERROR(
+      proto::tls::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0").status());
   if (const auto listed = topology::LoadTopology(options.topology); !listed.ok()) {
     return listed.status();
   }

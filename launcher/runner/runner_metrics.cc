@@ -6,6 +6,7 @@
 #include "compute/io/clocks.h"
 #include "process/metrics/add_sample.h"
 #include "process/metrics/metrics_server.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -59,9 +60,8 @@ RunnerMetrics::~RunnerMetrics() {
 }
 
 absl::Status RunnerMetrics::Serve(const std::string& address) {
-  auto server = metrics::MetricsServer::Start(address);
-  if (!server.ok()) return server.status();
-  server_ = *std::move(server);
+  ASSIGN_OR_RETURN(auto server, metrics::MetricsServer::Start(address));
+  server_ = std::move(server);
   server_->OnScrape([this] {
     Families families;
     const absl::MutexLock lock(&mutex_);

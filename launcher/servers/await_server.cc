@@ -8,6 +8,7 @@
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/server_process.h"
+#include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/probe.h"
 
@@ -115,11 +116,10 @@ class StartWatch {
 absl::Status AwaitServer(const LocalCluster& local, const std::string& volume, pid_t earlier) {
   auto server = LoadServer(local.dir(), volume);
   if (!server.ok()) return server.status();
-  const auto engine = EngineOf(*server);
-  if (!engine.ok()) return engine.status();
-  StartWatch watch(local, **engine, earlier);
+  ASSIGN_OR_RETURN(const auto engine, EngineOf(*server));
+  StartWatch watch(local, *engine, earlier);
   return process::WaitUntil(
-      {absl::StrCat((*engine)->title, " to accept connections at ", server->address()),
+      {absl::StrCat(engine->title, " to accept connections at ", server->address()),
        servers::SupervisorCore::kStartTimeout, process::Command({"logs", volume}),
        local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {

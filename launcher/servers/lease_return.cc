@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "compute/engine.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::launcher {
@@ -19,9 +20,8 @@ absl::Status LeaseReturn::Send(const control::Connections& nodes, const std::str
   const std::optional<EpochId> epoch = run.FinishedEpoch();
   if (pending_.valid() || !epoch) return result;
   pending_ = std::async(std::launch::async, [nodes, volume, epoch = *epoch]() -> absl::Status {
-    const auto cluster = nodes.ConnectEngine();
-    if (!cluster.ok()) return cluster.status();
-    return (*cluster)->ReturnLease(volume, epoch);
+    ASSIGN_OR_RETURN(const auto cluster, nodes.ConnectEngine());
+    return cluster->ReturnLease(volume, epoch);
   });
   await(servers::SupervisorCore::kStandbyDelay);
   return result;

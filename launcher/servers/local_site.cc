@@ -29,6 +29,7 @@
 #include "launcher/starter.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
 #include "servers/supervisor.h"
@@ -93,7 +94,7 @@ class LocalSite final : public servers::ServerSite {
       return process::Failed(absl::StatusCode::kNotFound, {dir().shown() + " was moved or deleted",
                                                            "", process::Command({"up"})});
     }
-    if (absl::Status reloaded = dir().Reload(); !reloaded.ok()) return reloaded;
+    RETURN_IF_ERROR(dir().Reload());
     watch_ = std::make_unique<RegisterWatch>(control::ServerRegister(ZoneConnections(), volume_));
     return absl::OkStatus();
   }
@@ -311,8 +312,7 @@ class LocalSite final : public servers::ServerSite {
 };
 
 absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
-  const auto lock = local.Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(local.Lock().status());
   // In a copied directory, the nodes' addresses lead to the original cluster.
   if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
   auto server = SyncServer(local, volume);
@@ -331,15 +331,13 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
     return process::WrongUsage(
         {"there is no compute " + options.candidate, "", process::Command({"status"})});
   }
-  const auto server =
-      options.detached ? LoadServer(dir, volume) : FetchServerToSupervise(local, volume);
-  if (!server.ok()) return server.status();
+  ASSIGN_OR_RETURN(const auto server, options.detached ? LoadServer(dir, volume)
+                                                       : FetchServerToSupervise(local, volume));
   FileLock lock(absl::StrCat(dir.server_folder(volume), "/", options.candidate, ".lock"));
   for (bool first = true;; first = false) {
     if (local.options().interrupted()) return absl::OkStatus();
-    const auto locked = lock.TryAcquire();
-    if (!locked.ok()) return locked.status();
-    if (*locked) break;
+    ASSIGN_OR_RETURN(const auto locked, lock.TryAcquire());
+    if (locked) break;
     const std::string taken =
         absl::StrCat("volume ", volume, " already has a supervisor for ", options.candidate);
     if (options.detached) return process::Refused({taken, "", process::Command({"status"})});
@@ -352,8 +350,8 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   // A command that stopped the supervisors just now may not have seen this one.
   if (options.detached && access(RestartMarker(dir, name).c_str(), F_OK) != 0)
     return absl::OkStatus();
-  if (absl::Status kept = dir.Remember(name, self->identity); !kept.ok()) return kept;
-  LocalSite site(local, *server, options);
+  RETURN_IF_ERROR(dir.Remember(name, self->identity));
+  LocalSite site(local, server, options);
   return servers::Supervisor(site, options.check, MonotonicMillis).Run(local.options().interrupted);
 }
 

@@ -10,6 +10,7 @@
 #include "launcher/machine/restart_loop.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/engine.h"
 #include "servers/supervisor_core.h"
@@ -27,8 +28,7 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   // First, so that a supervisor that is still stopping its server gets a successor.
   const std::string marker = RestartMarker(dir, name);
   if (access(marker.c_str(), F_OK) != 0) {
-    if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
-      return written;
+    RETURN_IF_ERROR(process::WriteFileAtomically(marker, ""));
   }
   if (const auto known = dir.Remembered(name)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
@@ -45,15 +45,14 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
                       "HEXAD_LOOP_DELAY=0.2", "HEXAD_LOOP_CLUSTER=" + dir.folder()},
       .directory = "/"};
   // Not as our child, which an interrupted command would kill.
-  const auto spawned = SpawnTogether({shell}).front();
-  if (!spawned.ok()) return spawned.status();
+  ASSIGN_OR_RETURN(const auto spawned, SpawnTogether({shell}).front());
   const std::string what =
       absl::StrCat("the supervisor of ", index == 0 ? "volume " : "replica ", log);
   const std::string logs = process::Command({"logs", log});
   return process::WaitUntil(
       {what + " to start", process::Millis(20'000), logs, local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
-        const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
+        const bool gave_up = StateOf(spawned) == ProcessState::kDown;
         if (dir.StateOf(name) != ProcessState::kDown) return true;
         if (!gave_up) return false;
         return process::Failed(absl::StatusCode::kAborted,
@@ -65,7 +64,7 @@ absl::Status SignalSupervisors(const ClusterDir& dir, const ProcessNames& names,
                                PendingStop& stop) {
   if (names.empty()) return absl::OkStatus();
   for (const std::string& name : names) {
-    if (absl::Status off = DisableRestart(dir, name); !off.ok()) return off;
+    RETURN_IF_ERROR(DisableRestart(dir, name));
   }
   for (const FolderProcess& found : ProcessesIn(dir.folder())) {
     if (std::ranges::count(names, found.name) == 0) continue;
@@ -149,7 +148,7 @@ absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNa
       stop.replicas.push_back(replica);
     }
   }
-  if (absl::Status sent = SignalSupervisors(local.dir(), names, stop); !sent.ok()) return sent;
+  RETURN_IF_ERROR(SignalSupervisors(local.dir(), names, stop));
   return stop;
 }
 

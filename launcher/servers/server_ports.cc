@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -72,9 +73,8 @@ absl::StatusOr<int> FindExtraPort(const ClusterDir& dir, PortRange range,
   std::vector<int> blocks = ExtraPortBlocks(dir.folder());
   for (size_t i = 0;; ++i) {
     if (i == blocks.size()) {
-      const auto claimed = ClaimExtraPortBlock(dir.folder());
-      if (!claimed.ok()) return claimed.status();
-      blocks.push_back(*claimed);
+      ASSIGN_OR_RETURN(const auto claimed, ClaimExtraPortBlock(dir.folder()));
+      blocks.push_back(claimed);
     }
     for (int port = blocks[i] + range.first; port <= blocks[i] + range.last; ++port) {
       if (is_available(port)) return port;

@@ -92,32 +92,30 @@ ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shar
 
 absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server,
                                              const std::string& task = Serving().task) {
-  const auto found = EngineOf(server);
-  if (!found.ok()) return found.status();
-  const Engine& engine = **found;
+  ASSIGN_OR_RETURN(const auto found, EngineOf(server));
+  const Engine& engine = *found;
   RETURN_IF_ERROR(CheckServerIsHome(dir, server.volume));
   RETURN_IF_ERROR(CheckInstalled(engine, server.spec.program_dirs));
-  auto options =
-      SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options);
-  if (!options.ok()) return options.status();
+  ASSIGN_OR_RETURN(
+      auto options,
+      SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options));
   Serving serving = ServingOf(dir, engine, server);
-  serving.options = *std::move(options);
+  serving.options = std::move(options);
   serving.task = task;
   if (task != Serving().task) serving.users_dir.clear();  // it opens no port
   ASSIGN_OR_RETURN(const auto scripts,
                    control::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
   serving.init_scripts = scripts.All();
   serving.shard = LocalShardPlace(dir, server.spec.shard);
-  if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
+  RETURN_IF_ERROR(PrepareServerDirectories(serving));
   absl::StatusOr<std::string> folder = std::string(kServerFolder);
   if (serving.user.empty()) folder = MountFolder(dir, server.volume);
   if (!folder.ok()) return folder.status();
-  const auto command = CommandToServe(engine, serving);
-  if (!command.ok()) return command.status();
+  ASSIGN_OR_RETURN(const auto command, CommandToServe(engine, serving));
   MountSpec spec{.volume = server.volume, .folder = *folder};
   spec.volume_id = server.spec.volume_id.value();
   spec.hidden = true;
-  spec.command = *command;
+  spec.command = command;
   spec.serves = engine.name;
   spec.use_reserve = server.spec.use_reserve;
   spec.cache = server.spec.cache;
@@ -198,24 +196,20 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
                                             const std::string& candidate) {
   const ClusterDir& dir = local.dir();
   const std::string& volume = server.volume;
-  absl::Status vacant =
-      server.spec.endpoint.exists() ? CheckInternalPortFree(server) : CheckServerPortFree(server);
-  if (!vacant.ok()) return vacant;
-  auto spec = PrepareServerMount(dir, server);
-  if (!spec.ok()) return spec.status();
-  if (absl::Status may = CheckMayMount(local, *spec); !may.ok()) return may;
-  const auto metrics_port = AssignMetricsPort(dir, volume);
-  if (!metrics_port.ok()) return metrics_port.status();
-  spec->metrics_port = *metrics_port;
-  spec->force = LoadServerRun(dir, volume).backtracked_for == server.spec.run_generation();
+  RETURN_IF_ERROR(server.spec.endpoint.exists() ? CheckInternalPortFree(server)
+                                                : CheckServerPortFree(server));
+  ASSIGN_OR_RETURN(auto spec, PrepareServerMount(dir, server));
+  RETURN_IF_ERROR(CheckMayMount(local, spec));
+  ASSIGN_OR_RETURN(const auto metrics_port, AssignMetricsPort(dir, volume));
+  spec.metrics_port = metrics_port;
+  spec.force = LoadServerRun(dir, volume).backtracked_for == server.spec.run_generation();
   const ServerRun run{.candidate = candidate, .generation = server.spec.run_generation()};
-  if (absl::Status saved = SaveServerRun(dir, volume, run); !saved.ok()) return saved;
-  const auto command = MountCommand(local, *spec);
-  if (!command.ok()) return command.status();
+  RETURN_IF_ERROR(SaveServerRun(dir, volume, run));
+  ASSIGN_OR_RETURN(const auto command, MountCommand(local, spec));
   ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
   ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(ServingOf(dir, *engine, server)));
   auto mount = Spawn(
-      {*command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder(), filter.After()});
+      {command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder(), filter.After()});
   if (!mount.ok()) return mount;
   mount->writes_to = volume;
   if (absl::Status kept = dir.Remember(volume, *mount); !kept.ok()) {

@@ -1,6 +1,7 @@
 #include "launcher/servers/server_request.h"
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 
@@ -19,7 +20,7 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   spec.upgrade = request.upgrade;
   spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
   spec.cache = old.cache.With(request.cache);
-  if (absl::Status valid = ApplyEndpointChange(request.endpoint, spec); !valid.ok()) return valid;
+  RETURN_IF_ERROR(ApplyEndpointChange(request.endpoint, spec));
   return spec;
 }
 

@@ -32,7 +32,7 @@ absl::StatusOr<SavedServer> SyncWithRegister(LocalCluster& local, const std::str
   const auto registered = control::ServerRegister(local.cluster(), volume).Read();
   if (registered.ok() && (!copy.ok() || registered->generation > copy->spec.generation)) {
     SavedServer server{.volume = volume, .spec = *registered};
-    if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+    RETURN_IF_ERROR(SaveServer(local.dir(), server));
     return server;
   }
   if (absl::IsNotFound(copy.status())) return registered.status();
@@ -40,7 +40,7 @@ absl::StatusOr<SavedServer> SyncWithRegister(LocalCluster& local, const std::str
       copy.ok() &&
       (registered.ok() ? *registered != copy->spec : !absl::IsUnavailable(registered.status()));
   if (is_outdated) {
-    if (absl::Status published = PublishServer(local, *copy); !published.ok()) return published;
+    RETURN_IF_ERROR(PublishServer(local, *copy));
   }
   return copy;
 }
@@ -51,22 +51,20 @@ absl::Status MigrateServers(LocalCluster& local) {
   if (local.record().legacy_servers.empty()) return absl::OkStatus();
   ClusterRecord record = local.record();
   for (const LegacyServer& old : record.legacy_servers) {
-    auto server = LoadServer(local.dir(), old.volume);
-    if (!server.ok()) return server.status();
-    const auto engine = EngineOf(*server);
-    if (!engine.ok()) return engine.status();
-    auto options =
-        SecretStore(local.dir().secrets_folder(), old.volume).Conceal(**engine, old.options);
-    if (!options.ok()) return options.status();
-    server->spec.options = *std::move(options);
-    if (absl::Status saved = SaveServer(local.dir(), *server); !saved.ok()) return saved;
+    ASSIGN_OR_RETURN(auto server, LoadServer(local.dir(), old.volume));
+    ASSIGN_OR_RETURN(const auto engine, EngineOf(server));
+    ASSIGN_OR_RETURN(
+        auto options,
+        SecretStore(local.dir().secrets_folder(), old.volume).Conceal(*engine, old.options));
+    server.spec.options = std::move(options);
+    RETURN_IF_ERROR(SaveServer(local.dir(), server));
   }
   record.legacy_servers.clear();
   return local.Save(record);
 }
 
 absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& volume) {
-  if (absl::Status migrated = MigrateServers(local); !migrated.ok()) return migrated;
+  RETURN_IF_ERROR(MigrateServers(local));
   ASSIGN_OR_RETURN(SavedServer server, SyncWithRegister(local, volume));
   RETURN_IF_ERROR(
       LeaveOriginalDirectory(local, server, [&] { return CommitServer(local, server); }));
@@ -75,7 +73,7 @@ absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& v
 
 absl::Status CommitServer(const LocalCluster& local, SavedServer& server) {
   ++server.spec.generation;
-  if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+  RETURN_IF_ERROR(SaveServer(local.dir(), server));
   RETURN_IF_ERROR(RecordServerHome(local.dir(), server.volume));
   endpoint::QueryEndpoint(local.dir().folder(),
                           server.volume);  // if it runs, it applies the spec now

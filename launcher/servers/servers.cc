@@ -35,8 +35,7 @@ namespace {
 
 template <class Function>
 auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(function()) {
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
+  RETURN_IF_ERROR(launcher.Lock().status());
   return function();
 }
 
@@ -62,15 +61,13 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
                                        const ServerRequest& request) {
   const ClusterDir& dir = launcher.dir();
   const control::ServerSpec& old = before.spec;
-  auto spec = SpecToStart(old, request);
-  if (!spec.ok()) return spec.status();
-  SavedServer server{.volume = request.volume, .spec = *std::move(spec)};
-  const auto engine = EngineOf(server);
-  if (!engine.ok()) return engine.status();
+  ASSIGN_OR_RETURN(auto spec, SpecToStart(old, request));
+  SavedServer server{.volume = request.volume, .spec = std::move(spec)};
+  ASSIGN_OR_RETURN(const auto engine, EngineOf(server));
   if (!request.program_dir.empty()) PreferPrograms(request.program_dir, server.spec.program_dirs);
-  RETURN_IF_ERROR(CheckInstalled(**engine, server.spec.program_dirs));
+  RETURN_IF_ERROR(CheckInstalled(*engine, server.spec.program_dirs));
   if (server.spec.endpoint.pool) {
-    if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
+    RETURN_IF_ERROR(CheckPoolInstalled());
   }
   server.spec.port = request.port.value_or(old.port);
   // Without a quorum, EnsureVolume explains the failure.
@@ -83,10 +80,9 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
         launcher, {.volume = request.volume, .folder = kServerFolder, .hidden = true}));
   if (old.stopped || server.spec.port != old.port) usable.Update(CheckServerPortFree(server));
   if (!usable.ok()) return usable;
-  auto options = SecretStore(dir.secrets_folder(), request.volume)
-                     .Merge(**engine, old.options, request.options);
-  if (!options.ok()) return options.status();
-  server.spec.options = *std::move(options);
+  ASSIGN_OR_RETURN(auto options, SecretStore(dir.secrets_folder(), request.volume)
+                                     .Merge(*engine, old.options, request.options));
+  server.spec.options = std::move(options);
   return server;
 }
 
@@ -138,43 +134,41 @@ struct ServerChange {
 absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerRequest& request,
                                            FileLock& awake) {
   const std::string& volume = request.volume;
-  const auto cluster = ConnectToNodes(launcher.dir());
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, ConnectToNodes(launcher.dir()));
   auto before = SyncServer(launcher, volume);
   if (absl::IsNotFound(before.status())) {
     before = SavedServer{.volume = volume, .spec = {.engine = request.engine}};
   }
   if (!before.ok()) return before.status();
-  auto after = PlanServer(launcher, *before, request);
-  if (!after.ok()) return after.status();
+  ASSIGN_OR_RETURN(auto after, PlanServer(launcher, *before, request));
   compute::CreateOptions pages;
   pages.page_size = kServerPageSize;
-  absl::Status done = EnsureVolume(launcher, **cluster, volume, pages);
+  absl::Status done = EnsureVolume(launcher, *cluster, volume, pages);
   if (!done.ok()) return done;
-  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, (*cluster)->Find(volume));
-  RETURN_IF_ERROR(BindServer(entry, before->spec, after->spec));
-  const bool differs = after->spec != before->spec;
+  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, cluster->Find(volume));
+  RETURN_IF_ERROR(BindServer(entry, before->spec, after.spec));
+  const bool differs = after.spec != before->spec;
   const bool repeats = RepeatsOverriddenOption(launcher.dir(), *before, request);
   const bool restarts = request.restart || IsBackingOff(launcher.dir(), volume);
-  if (repeats || after->spec.options != before->spec.options) {
+  if (repeats || after.spec.options != before->spec.options) {
     const std::vector<std::string> repeated =
         repeats ? request.options.set : std::vector<std::string>();
     ASSIGN_OR_RETURN(const bool is_committed,
-                     TryLocalOptions(launcher, before->spec, *after, {repeated, restarts}));
+                     TryLocalOptions(launcher, before->spec, after, {repeated, restarts}));
     if (!is_committed)
-      done = repeats ? CommitRepeatedOptions(launcher, *after, repeated)
-                     : CommitServer(launcher, *after);
+      done = repeats ? CommitRepeatedOptions(launcher, after, repeated)
+                     : CommitServer(launcher, after);
   } else if (restarts) {
-    done = CommitServer(launcher, *after);
+    done = CommitServer(launcher, after);
   } else if (differs) {
-    SkipRestartIfPossible(before->spec, after->spec);
-    done = CommitServer(launcher, *after);
+    SkipRestartIfPossible(before->spec, after.spec);
+    done = CommitServer(launcher, after);
   } else if (!before->error.what.empty()) {
-    done = SaveServer(launcher.dir(), *after);
+    done = SaveServer(launcher.dir(), after);
   }
-  if (done.ok()) done = EnsureProcesses(launcher, *after, awake);
+  if (done.ok()) done = EnsureProcesses(launcher, after, awake);
   if (!done.ok()) return done;
-  return ServerChange{before->spec, *std::move(after), differs};
+  return ServerChange{before->spec, std::move(after), differs};
 }
 
 // A replica that fails is no reason to restart the primary. It is retried until the user removes it.
@@ -194,11 +188,10 @@ absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change,
   const std::string& volume = change.after.volume;
   bool restarts = false;
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
-    const auto current = LoadServer(launcher.dir(), volume);
-    if (!current.ok()) return current.status();
-    if (current->spec != change.after.spec) return PendingStop();  // a later command has decided
+    ASSIGN_OR_RETURN(const auto current, LoadServer(launcher.dir(), volume));
+    if (current.spec != change.after.spec) return PendingStop();  // a later command has decided
     SavedServer restored{.volume = volume, .spec = change.before, .error = error};
-    restored.spec.generation = current->spec.generation;
+    restored.spec.generation = current.spec.generation;
     restarts = !restored.spec.stopped;
     absl::Status done = CommitServer(launcher, restored);
     if (done.ok() && !restarts) done = AwaitEndpointRelease(launcher, volume);
@@ -216,17 +209,16 @@ absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change,
 
 // Returns whether the server should run.
 absl::StatusOr<bool> ResumeServer(Launcher& launcher, const std::string& volume) {
-  auto server = SyncServer(launcher, volume);
-  if (!server.ok()) return server.status();
-  if (server->spec.stopped) return false;
+  ASSIGN_OR_RETURN(auto server, SyncServer(launcher, volume));
+  if (server.spec.stopped) return false;
   absl::Status done;
   // Of a command that was interrupted, as by a reboot.
   const bool withdraws_upgrade = launcher.StateOf(volume) == ProcessState::kDown &&
-                                 !std::exchange(server->spec.upgrade, {}).version.empty();
+                                 !std::exchange(server.spec.upgrade, {}).version.empty();
   if (withdraws_upgrade || IsBackingOff(launcher.dir(), volume))
-    done = CommitServer(launcher, *server);
-  done.Update(EnsureProcessesUnlessPaused(launcher, *server));
-  const bool is_paused = StaysPaused(launcher.dir(), *server);
+    done = CommitServer(launcher, server);
+  done.Update(EnsureProcessesUnlessPaused(launcher, server));
+  const bool is_paused = StaysPaused(launcher.dir(), server);
   if (!is_paused) done.Update(CheckNotMountedByUser(launcher.dir(), volume));
   if (!done.ok()) return done;
   return !is_paused;
@@ -253,7 +245,7 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
     return synced;
   });
   if (!server.ok()) return server;
-  if (absl::Status stopped = AwaitStop(launcher, stop); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(AwaitStop(launcher, stop));
   return server;
 }
 
@@ -330,13 +322,12 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   StartedServers result;
   const ProcessNames volumes = ServerNames(launcher.dir());
   if (volumes.empty()) return result;
-  const auto cluster = ConnectToNodes(launcher.dir());
-  if (!cluster.ok()) return cluster.status();
+  ASSIGN_OR_RETURN(const auto cluster, ConnectToNodes(launcher.dir()));
   absl::Status moved = WithClusterLock(launcher, [&] { return LeaveLostPortBlocks(launcher); });
   if (!moved.ok()) launcher.Add(std::move(moved));
   std::map<std::string, pid_t> awaited;  // with the earlier mount
   for (const std::string& volume : volumes) {
-    const auto entry = (*cluster)->Find(volume);
+    const auto entry = cluster->Find(volume);
     const control::ServerSpec spec =
         LoadServer(launcher.dir(), volume).value_or(SavedServer()).spec;
     if (entry.ok() ? !entry->policy.Owns(spec.volume_id) : absl::IsNotFound(entry.status())) {
@@ -388,10 +379,10 @@ absl::Status StartSupervisors(Launcher& launcher) {
 
 absl::Status StopServers(Launcher& launcher) {
   // First, because it starts supervisors.
-  if (absl::Status stopped = launcher.Stop({kEndpoint}); !stopped.ok()) return stopped;
+  RETURN_IF_ERROR(launcher.Stop({kEndpoint}));
   // A supervisor needs the migrated files. A stopped cluster stays usable by its old release.
   if (!MountsOf(launcher.dir()).empty()) {
-    if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
+    RETURN_IF_ERROR(MigrateServers(launcher));
   }
   const auto stop = BeginStop(launcher, ServerNames(launcher.dir()));
   return stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
@@ -405,10 +396,9 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
   auto began = std::chrono::steady_clock::now();
   if (const auto known = LoadServer(launcher.dir(), volume); known.ok() && !known->spec.stopped) {
     PauseExpiry(launcher, volume);
-    auto server = HoldServerDown(launcher, volume, hold, awake);
-    if (!server.ok()) return server.status();
-    result.address = server->address();
-    result.server = *std::move(server);
+    ASSIGN_OR_RETURN(auto server, HoldServerDown(launcher, volume, hold, awake));
+    result.address = server.address();
+    result.server = std::move(server);
     result.stop_us = process::MicrosSince(began);
   }
   const auto answer = Backtrack(launcher, volume, target);

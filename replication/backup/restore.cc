@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
 
@@ -46,15 +47,14 @@ class RestoreRun {
   }
 
   absl::Status Run() {
-    const auto done = ObjectsDone();
-    if (!done.ok()) return done.status();
-    if (!done->has_value()) {
-      if (absl::Status status = CopyImage(); !status.ok()) return status;
+    ASSIGN_OR_RETURN(const auto done, ObjectsDone());
+    if (!done.has_value()) {
+      RETURN_IF_ERROR(CopyImage());
     }
     progress_.done_chunks = progress_.chunks;
-    progress_.done_log_objects = done->value_or(0);
+    progress_.done_log_objects = done.value_or(0);
     uint64_t unpublished = 0;
-    return series_.Replay(std::span(plan_.log).subspan(done->value_or(0)), *replayer_.position(),
+    return series_.Replay(std::span(plan_.log).subspan(done.value_or(0)), *replayer_.position(),
                           plan_.state, [&](const Commits& commits) {
                             absl::Status status = replayer_.Apply(commits);
                             unpublished += commits.bytes;
@@ -92,29 +92,26 @@ class RestoreRun {
   }
 
   absl::Status CopyImage() {
-    const auto own = replayer_.BeginCopy();
-    if (!own.ok()) return own.status();
+    ASSIGN_OR_RETURN(const auto own, replayer_.BeginCopy());
     uint64_t next_page = 0;
     for (std::span<const Chunk> rest = index_.chunks; !rest.empty();) {
       std::vector<Chunk> differing;
       for (const Chunk& chunk : rest.first(std::min(rest.size(), options_.chunks_per_step))) {
         const uint64_t first = chunk.name.first_page.value();
-        if (absl::Status status = ClearPages(*own, next_page, first); !status.ok()) return status;
+        RETURN_IF_ERROR(ClearPages(own, next_page, first));
         next_page = first + index_.chunk_pages;
-        const auto digests = own->Digests(first, index_.chunk_pages);
-        if (!digests.ok()) return digests.status();
-        if (ChunkDigest(*digests) != chunk.digest) differing.push_back(chunk);
+        ASSIGN_OR_RETURN(const auto digests, own.Digests(first, index_.chunk_pages));
+        if (ChunkDigest(digests) != chunk.digest) differing.push_back(chunk);
         rest = rest.subspan(1);
       }
-      absl::Status status =
-          series_.ReadChunks(index_, differing, [&](const Chunk& chunk, const ChunkPages& pages) {
-            return PutChunk(*own, chunk, pages);
-          });
+      absl::Status status = series_.ReadChunks(
+          index_, differing,
+          [&](const Chunk& chunk, const ChunkPages& pages) { return PutChunk(own, chunk, pages); });
       if (!status.ok()) return status;
       progress_.done_chunks = index_.chunks.size() - rest.size();
       options_.report(progress_);
     }
-    absl::Status status = ClearPages(*own, next_page, UINT64_MAX);
+    absl::Status status = ClearPages(own, next_page, UINT64_MAX);
     const uint64_t pages = uint64_t{index_.pg_count} * index_.pages_per_pg;
     if (status.ok()) status = replayer_.EndCopy(index_.position, pages);
     return status.ok() ? replayer_.Publish() : status;
@@ -124,8 +121,7 @@ class RestoreRun {
     for (uint32_t i = 0; i < pages.size(); ++i) {
       const uint64_t page = uint64_t{chunk.name.first_page.value()} + i;
       if (pages[i].empty() && own.NextWritten(page) != page) continue;
-      absl::Status status = replayer_.Put(PageNo(static_cast<uint32_t>(page)), pages[i]);
-      if (!status.ok()) return status;
+      RETURN_IF_ERROR(replayer_.Put(PageNo(static_cast<uint32_t>(page)), pages[i]));
     }
     return absl::OkStatus();
   }
@@ -134,12 +130,10 @@ class RestoreRun {
   absl::Status ClearPages(const PageScanner& own, uint64_t first, uint64_t end) {
     for (auto page = own.NextWritten(first); page.has_value() && *page < end;) {
       const uint64_t count = std::min<uint64_t>(end - *page, index_.chunk_pages);
-      const auto digests = own.Digests(*page, count);
-      if (!digests.ok()) return digests.status();
+      ASSIGN_OR_RETURN(const auto digests, own.Digests(*page, count));
       for (uint64_t i = 0; i < count; ++i) {
-        if ((*digests)[i].checksum == 0) continue;
-        absl::Status status = replayer_.Put(PageNo(static_cast<uint32_t>(*page + i)), {});
-        if (!status.ok()) return status;
+        if (digests[i].checksum == 0) continue;
+        RETURN_IF_ERROR(replayer_.Put(PageNo(static_cast<uint32_t>(*page + i)), {}));
       }
       page = own.NextWritten(*page + count);
     }
@@ -157,19 +151,16 @@ class RestoreRun {
 absl::StatusOr<Restored> RestoreWith(follow::Site& site, const SeriesReader& series,
                                      const Plan& plan, const std::string& name,
                                      const RestoreOptions& options) {
-  const auto index = series.ReadIndex(plan.image);
-  if (!index.ok()) return index.status();
-  const auto seen = CreateOrContinue(site, name, *index);
-  if (!seen.ok()) return seen.status();
-  const auto replayer = mirror::Replayer::Open(site, *seen, options.replayer);
-  if (!replayer.ok()) return replayer.status();
-  absl::Status status = RestoreRun(series, plan, *index, **replayer, options).Run();
+  ASSIGN_OR_RETURN(const auto index, series.ReadIndex(plan.image));
+  ASSIGN_OR_RETURN(const auto seen, CreateOrContinue(site, name, index));
+  ASSIGN_OR_RETURN(const auto replayer, mirror::Replayer::Open(site, seen, options.replayer));
+  absl::Status status = RestoreRun(series, plan, index, *replayer, options).Run();
   if (!status.ok()) return status;
-  Restored restored{*(*replayer)->position(), index->settings};
+  Restored restored{*replayer->position(), index.settings};
   INVARIANT(restored.position.lsn == plan.state);
-  status = (*replayer)->Publish();
+  status = replayer->Publish();
   if (status.ok()) status = options.before_open(restored);
-  if (status.ok()) status = (*replayer)->BecomePrimary(/*term=*/0);
+  if (status.ok()) status = replayer->BecomePrimary(/*term=*/0);
   if (!status.ok()) return status;
   return restored;
 }
@@ -204,9 +195,8 @@ absl::StatusOr<Restored> Restore(follow::Site& site, const SeriesReader& series,
     if (!bad.has_value()) return restored;
     avoided.push_back(ParseLogName(*bad).has_value() ? *bad : PathOf(plan->image));
     // The object may have been merged into a larger one since the catalog was read.
-    auto listed = series.ReadCatalog();
-    if (!listed.ok()) return listed.status();
-    catalog = *std::move(listed);
+    ASSIGN_OR_RETURN(auto listed, series.ReadCatalog());
+    catalog = std::move(listed);
     for (const std::string& path : avoided) catalog = catalog.Without(path);
     plan = catalog.PlanFor(state);
     if (!plan.has_value()) return restored;

@@ -5,6 +5,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 
 namespace hexad::backup {
@@ -42,16 +43,14 @@ absl::StatusOr<std::optional<Hint>> ReadHint(const SeriesReader& reader, const s
 }  // namespace
 
 absl::StatusOr<std::vector<Series>> ListSeries(ObjectStore& store, const std::string& volume) {
-  auto volumes = volume.empty() ? store.ListDirectories("") : std::vector{volume};
-  if (!volumes.ok()) return volumes.status();
-  std::ranges::sort(*volumes);
+  ASSIGN_OR_RETURN(auto volumes, volume.empty() ? store.ListDirectories("") : std::vector{volume});
+  std::ranges::sort(volumes);
   std::vector<Series> all;
-  for (const std::string& name : *volumes) {
+  for (const std::string& name : volumes) {
     if (!quorum::CheckVolumeName(name).ok()) continue;
-    auto ids = store.ListDirectories(name + "/");
-    if (!ids.ok()) return ids.status();
-    std::ranges::sort(*ids);
-    for (std::string& id : *ids) {
+    ASSIGN_OR_RETURN(auto ids, store.ListDirectories(name + "/"));
+    std::ranges::sort(ids);
+    for (std::string& id : ids) {
       if (quorum::CheckVolumeName(id).ok()) all.push_back({name, std::move(id)});
     }
   }
@@ -92,11 +91,10 @@ absl::StatusOr<Catalog> SeriesReader::ReadCatalog() const {
 }
 
 absl::StatusOr<Catalog> SeriesReader::ReadCatalogQuickly(Tail tail) const {
-  auto read = ReadSavedCatalog();
-  if (!read.ok()) return read.status();
-  Listing listing{std::move(*read).value_or(SavedCatalog()).log, {}, {}};
+  ASSIGN_OR_RETURN(auto read, ReadSavedCatalog());
+  Listing listing{std::move(read).value_or(SavedCatalog()).log, {}, {}};
   if (listing.log.empty()) return ReadCatalog();
-  if (absl::Status status = ListSnapshotsAndImages(listing); !status.ok()) return status;
+  RETURN_IF_ERROR(ListSnapshotsAndImages(listing));
   absl::Status status = store_.ListAfter(
       FullName(kLogDirectory), FullName(LogPathBefore(listing.log.back().last)),
       [&](std::string_view full) {
@@ -110,13 +108,12 @@ absl::StatusOr<Catalog> SeriesReader::ReadCatalogQuickly(Tail tail) const {
 
 // The chunks after the images, because an index is stored after its chunks.
 absl::StatusOr<Inventory> SeriesReader::TakeInventory() const {
-  auto catalog = ReadCatalog();
-  if (!catalog.ok()) return catalog.status();
+  ASSIGN_OR_RETURN(auto catalog, ReadCatalog());
   std::vector<ChunkName> chunks;
   absl::Status listed =
       ListChunks(kChunkDirectory, [&](const ChunkName& name) { chunks.push_back(name); });
   if (!listed.ok()) return listed;
-  Inventory inventory{*std::move(catalog), ChunkUsers(std::move(chunks)), {}};
+  Inventory inventory{std::move(catalog), ChunkUsers(std::move(chunks)), {}};
   for (const ImageName& image : inventory.listed.images()) {
     const auto index = ReadIndex(image);
     if (!index.ok()) {
@@ -140,8 +137,7 @@ absl::StatusOr<std::optional<SavedCatalog>> SeriesReader::ReadSavedCatalog() con
 
 absl::StatusOr<std::vector<ImageName>> SeriesReader::ListImages() const {
   std::vector<ImageName> images;
-  absl::Status status = ListNames(*this, kImageDirectory, ParseImageName, images);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(ListNames(*this, kImageDirectory, ParseImageName, images));
   std::ranges::sort(images);
   return images;
 }
@@ -164,7 +160,7 @@ absl::Status SeriesReader::Fetch(std::span<const std::string> paths,
     INVARIANT(!objects.empty());
     for (auto& object : objects) {
       if (!object.ok()) return Blame(paths[next], object.status());
-      if (absl::Status status = visit(next++, *std::move(object)); !status.ok()) return status;
+      RETURN_IF_ERROR(visit(next++, *std::move(object)));
     }
   }
   return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/marks.h"
 
@@ -20,7 +21,7 @@ absl::Status DeleteAll(const SeriesReader& series, const std::vector<Name>& name
   for (const Name& name : names) {
     batch.push_back(series.FullName(PathOf(name)));
     if (batch.size() < kObjectsPerDelete && &name != &names.back()) continue;
-    if (absl::Status status = series.store().Delete(batch); !status.ok()) return status;
+    RETURN_IF_ERROR(series.store().Delete(batch));
     batch.clear();
   }
   return absl::OkStatus();
@@ -59,34 +60,29 @@ absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const st
   if (std::ranges::count(catalog->snapshots(), name, &SnapshotName::name) > 0) {
     return absl::AlreadyExistsError(absl::StrCat("snapshot ", name, " exists already"));
   }
-  const auto state = series.Resolve(*catalog, lsn);
-  if (!state.ok()) return state.status();
-  if (!state->has_value() || !catalog->CanRestore(**state)) {
+  ASSIGN_OR_RETURN(const auto state, series.Resolve(*catalog, lsn));
+  if (!state.has_value() || !catalog->CanRestore(*state)) {
     return absl::FailedPreconditionError(
         absl::StrCat("the archive cannot restore LSN ", lsn.value(), ": an object is missing"));
   }
-  const auto time = series.TimeOf(*catalog, **state);
-  if (!time.ok()) return time.status();
-  SnapshotName snapshot{name, **state, *time};
+  ASSIGN_OR_RETURN(const auto time, series.TimeOf(*catalog, *state));
+  SnapshotName snapshot{name, *state, time};
   std::string made_at;
   AppendLe(made_at, now.value());
-  absl::Status status = series.store().Put({{series.FullName(PathOf(snapshot)), made_at}});
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(series.store().Put({{series.FullName(PathOf(snapshot)), made_at}}));
   return snapshot;
 }
 
 absl::StatusOr<CommitTime> CreationTimeOf(const SeriesReader& series,
                                           const SnapshotName& snapshot) {
   const std::string name = series.FullName(PathOf(snapshot));
-  const absl::StatusOr<std::string> bytes = std::move(series.store().Get({&name, 1}).front());
-  if (!bytes.ok()) return bytes.status();
-  return std::max(snapshot.time, CommitTime(ByteReader(*bytes).Int<int64_t>()));
+  ASSIGN_OR_RETURN(const std::string bytes, std::move(series.store().Get({&name, 1}).front()));
+  return std::max(snapshot.time, CommitTime(ByteReader(bytes).Int<int64_t>()));
 }
 
 absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name) {
-  const auto catalog = series.ReadCatalogQuickly();
-  if (!catalog.ok()) return catalog.status();
-  std::vector<SnapshotName> named = catalog->snapshots();
+  ASSIGN_OR_RETURN(const auto catalog, series.ReadCatalogQuickly());
+  std::vector<SnapshotName> named = catalog.snapshots();
   std::erase_if(named, [&](const SnapshotName& snapshot) { return snapshot.name != name; });
   if (named.empty()) return absl::NotFoundError(absl::StrCat("there is no snapshot ", name));
   return DeleteAll(series, named);
@@ -94,10 +90,9 @@ absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name)
 
 absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, DeletionDelay& delay,
                                     Instant now, bool dry_run) {
-  const auto inventory = series.TakeInventory();
-  if (!inventory.ok()) return inventory.status();
-  const Deletions due = FindDue(*inventory, inventory->FindExpired(keep), delay, now);
-  return dry_run ? due.counts() : Delete(series, inventory->listed, due);
+  ASSIGN_OR_RETURN(const auto inventory, series.TakeInventory());
+  const Deletions due = FindDue(inventory, inventory.FindExpired(keep), delay, now);
+  return dry_run ? due.counts() : Delete(series, inventory.listed, due);
 }
 
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now) {
@@ -123,23 +118,22 @@ absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& l
 }
 
 absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series, bool dry_run) {
-  const auto catalog = series.ReadCatalog();
-  if (!catalog.ok()) return catalog.status();
+  ASSIGN_OR_RETURN(const auto catalog, series.ReadCatalog());
   std::vector<ChunkName> chunks;
   absl::Status status =
       series.ListChunks(kChunkDirectory, [&](const ChunkName& name) { chunks.push_back(name); });
   if (!status.ok()) return status;
-  const ExpiryCounts counts{catalog->images().size(),
-                            catalog->log().size() + catalog->covered().size(), chunks.size()};
+  const ExpiryCounts counts{catalog.images().size(),
+                            catalog.log().size() + catalog.covered().size(), chunks.size()};
   if (dry_run) return counts;
   status =
       series.store().Delete(std::array{series.FullName(kCatalogPath), series.FullName(kInfoPath)});
-  if (status.ok()) status = DeleteAll(series, catalog->snapshots());
-  if (status.ok()) status = DeleteAll(series, catalog->images());
+  if (status.ok()) status = DeleteAll(series, catalog.snapshots());
+  if (status.ok()) status = DeleteAll(series, catalog.images());
   if (status.ok()) status = DeleteAll(series, chunks);
   // Last, so that an interrupted deletion leaves a series that is listed.
-  if (status.ok()) status = DeleteAll(series, catalog->covered());
-  if (status.ok()) status = DeleteAll(series, catalog->log());
+  if (status.ok()) status = DeleteAll(series, catalog.covered());
+  if (status.ok()) status = DeleteAll(series, catalog.log());
   if (!status.ok()) return status;
   return counts;
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/log/boxcar.h"
 #include "quorum/whole_page.h"
 #include "replication/core/page_fold.h"
@@ -26,7 +27,7 @@ class ScratchVolume {
     page_size_ = index.page_size;
     chunk_pages_ = index.chunk_pages;
     written_.clear();
-    if (absl::Status status = pages_.Truncate(page_size_, PageNo(0)); !status.ok()) return status;
+    RETURN_IF_ERROR(pages_.Truncate(page_size_, PageNo(0)));
     return series.ReadChunks(index, index.chunks, [&](const Chunk& chunk, const ChunkPages& pages) {
       absl::Status status;
       for (uint32_t i = 0; status.ok() && i < pages.size(); ++i) {
@@ -43,8 +44,7 @@ class ScratchVolume {
       for (quorum::RecordView record; cursor.Next(record);) {
         fold.Add(record);
         if (fold.page_count() * page_size_ < kFoldBytes) continue;
-        absl::Status status = Apply(std::exchange(fold, mirror::PageFold(page_size_)));
-        if (!status.ok()) return status;
+        RETURN_IF_ERROR(Apply(std::exchange(fold, mirror::PageFold(page_size_))));
       }
     }
     return Apply(fold);
@@ -63,9 +63,8 @@ class ScratchVolume {
     for (const auto& [first, digest] : expected) {
       std::vector<compute::PageDigest> digests(index.chunk_pages);
       for (uint64_t i = 0; i < digests.size() && first + i <= UINT32_MAX; ++i) {
-        const auto page = pages_.Read(PageNo(static_cast<uint32_t>(first + i)));
-        if (!page.ok()) return page.status();
-        digests[i].checksum = quorum::PageChecksum(*page);
+        ASSIGN_OR_RETURN(const auto page, pages_.Read(PageNo(static_cast<uint32_t>(first + i))));
+        digests[i].checksum = quorum::PageChecksum(page);
       }
       if (ChunkDigest(digests) != digest) return PageNo(static_cast<uint32_t>(first));
     }
@@ -81,9 +80,8 @@ class ScratchVolume {
   absl::Status Apply(const mirror::PageFold& fold) {
     std::vector<compute::PageSnapshot> before;
     for (const PageNo page : fold.PagesToRead()) {
-      auto bytes = pages_.Read(page);
-      if (!bytes.ok()) return bytes.status();
-      before.push_back({*std::move(bytes), Lsn()});
+      ASSIGN_OR_RETURN(auto bytes, pages_.Read(page));
+      before.push_back({std::move(bytes), Lsn()});
     }
     absl::Status status;
     if (const auto from = fold.truncated_from()) status = pages_.Truncate(page_size_, *from);
@@ -196,10 +194,9 @@ class Verifier {
   }
 
   absl::Status CheckImage(const ImageName& name, VerifyDepth depth, bool compares) {
-    const auto index = series_.ReadIndex(name);
-    if (!index.ok()) return index.status();
+    ASSIGN_OR_RETURN(const auto index, series_.ReadIndex(name));
     std::vector<Chunk> unread;
-    for (const Chunk& chunk : index->chunks) {
+    for (const Chunk& chunk : index.chunks) {
       if (!std::ranges::binary_search(good_, chunk.name)) unread.push_back(chunk);
     }
     if (depth == VerifyDepth::kListing) {
@@ -207,16 +204,16 @@ class Verifier {
       return absl::DataLossError(
           absl::StrCat("object ", series_.FullName(PathOf(unread.front().name)), " is missing"));
     }
-    absl::Status status = series_.ReadChunks(*index, unread, [&](const Chunk&, const ChunkPages&) {
+    absl::Status status = series_.ReadChunks(index, unread, [&](const Chunk&, const ChunkPages&) {
       ++result_.chunks;
       report_(result_);
       return absl::OkStatus();
     });
     if (!status.ok()) return status;
     good_.clear();
-    for (const Chunk& chunk : index->chunks) good_.push_back(chunk.name);
+    for (const Chunk& chunk : index.chunks) good_.push_back(chunk.name);
     std::ranges::sort(good_);
-    return compares ? Compare(name, *index) : absl::OkStatus();
+    return compares ? Compare(name, index) : absl::OkStatus();
   }
 
   absl::Status Compare(const ImageName& name, const ImageIndex& index) {
@@ -237,13 +234,12 @@ class Verifier {
     if (!status.ok()) return status;
     replayed_.insert(plan->log.begin(), plan->log.end());
     result_.log_objects = replayed_.size();
-    const auto difference = volume_.FindDifference(index);
-    if (!difference.ok()) return difference.status();
+    ASSIGN_OR_RETURN(const auto difference, volume_.FindDifference(index));
     ++result_.compared_images;
-    if (difference->has_value()) {
+    if (difference.has_value()) {
       return absl::DataLossError(absl::StrCat(
           "image ", series_.FullName(PathOf(name)),
-          " differs from the replayed log, in the chunk of page ", (*difference)->value()));
+          " differs from the replayed log, in the chunk of page ", difference->value()));
     }
     loaded_ = index.position;
     return absl::OkStatus();
@@ -262,7 +258,7 @@ class Verifier {
         return absl::OkStatus();
       });
       if (status.ok()) break;
-      if (absl::Status noted = Note(PathOf(rest.front()), status); !noted.ok()) return noted;
+      RETURN_IF_ERROR(Note(PathOf(rest.front()), status));
       rest = rest.subspan(1);
     }
     return absl::OkStatus();
@@ -270,13 +266,12 @@ class Verifier {
 
   absl::Status KeepProblemsOfListedObjects() {
     if (problems_.empty()) return absl::OkStatus();
-    const auto now = series_.ReadCatalog();
-    if (!now.ok()) return now.status();
+    ASSIGN_OR_RETURN(const auto now, series_.ReadCatalog());
     for (const auto& [path, problem] : problems_) {
       const auto log = ParseLogName(path);
       const auto image = ParseImageName(path);
-      if (log.has_value() && !std::ranges::binary_search(now->log(), *log)) continue;
-      if (image.has_value() && !std::ranges::binary_search(now->images(), *image)) continue;
+      if (log.has_value() && !std::ranges::binary_search(now.log(), *log)) continue;
+      if (image.has_value() && !std::ranges::binary_search(now.images(), *image)) continue;
       const bool is_new = std::ranges::count(result_.problems, problem) == 0;
       if (is_new && result_.problems.size() < Verified::kMaxProblems)
         result_.problems.push_back(problem);
@@ -306,13 +301,12 @@ std::vector<T> SampleOf(const std::vector<T>& all, uint64_t random) {
 
 absl::Status ReadSample(const SeriesReader& series, const Plan& plan, uint64_t random,
                         Verified& read) {
-  const auto index = series.ReadIndex(plan.image);
-  if (!index.ok()) return index.status();
-  const std::vector<Chunk> chunks = SampleOf(index->chunks, random);
+  ASSIGN_OR_RETURN(const auto index, series.ReadIndex(plan.image));
+  const std::vector<Chunk> chunks = SampleOf(index.chunks, random);
   const std::vector<LogName> log = SampleOf(plan.log, random);
   read = {.problems = {}, .images = 1, .chunks = chunks.size(), .log_objects = log.size()};
   const auto ignore = [](const auto&, const auto&) { return absl::OkStatus(); };
-  absl::Status status = series.ReadChunks(*index, chunks, ignore);
+  absl::Status status = series.ReadChunks(index, chunks, ignore);
   return status.ok() ? series.ReadLog(log, ignore) : status;
 }
 
@@ -337,10 +331,9 @@ absl::StatusOr<Verified> Verify(const SeriesReader& series, VerifyDepth depth,
 }
 
 absl::StatusOr<Verified> VerifySample(const SeriesReader& series, uint64_t random) {
-  const auto catalog = series.ReadCatalog();
-  if (!catalog.ok()) return catalog.status();
+  ASSIGN_OR_RETURN(const auto catalog, series.ReadCatalog());
   const std::optional<Plan> plan =
-      catalog->log().empty() ? std::nullopt : catalog->PlanFor(catalog->log().back().final_state());
+      catalog.log().empty() ? std::nullopt : catalog.PlanFor(catalog.log().back().final_state());
   if (!plan.has_value()) return Verified{.problems = {"the newest state cannot be restored"}};
   Verified verified;
   absl::Status status = ReadSample(series, *plan, random, verified);

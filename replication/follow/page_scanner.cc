@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "process/status_macros.h"
+
 namespace hexad::follow {
 namespace {
 
@@ -39,20 +41,18 @@ absl::StatusOr<PageScanner> PageScanner::Of(std::shared_ptr<compute::Volume> vol
   if (scanner.volume_->Status().mode == compute::VolumeMode::kReadWrite) {
     scanner.view_ = scanner.volume_->PinReadPoint();
   } else {
-    auto view = scanner.volume_->PinReadPointAt(at);
-    if (!view.ok()) return view.status();
-    scanner.view_ = *std::move(view);
+    ASSIGN_OR_RETURN(auto view, scanner.volume_->PinReadPointAt(at));
+    scanner.view_ = std::move(view);
   }
   const quorum::Manifest& manifest = scanner.manifest_ = scanner.volume_->Status().manifest;
   std::vector<PageNo> firsts;
   firsts.reserve(manifest.pgs.size());
   for (size_t i = 0; i < manifest.pgs.size(); ++i) firsts.push_back(manifest.FirstPageOf(i));
-  const auto digests = scanner.volume_->ReadDigests(firsts, at);
-  if (!digests.ok()) return digests.status();
+  ASSIGN_OR_RETURN(const auto digests, scanner.volume_->ReadDigests(firsts, at));
   for (size_t i = 0; i < firsts.size(); ++i) {
     const uint64_t first = firsts[i].value();
     scanner.ends_.push_back(
-        std::clamp((*digests)[i].pages_seen, first, first + manifest.pages_per_pg));
+        std::clamp(digests[i].pages_seen, first, first + manifest.pages_per_pg));
   }
   return scanner;
 }
@@ -63,12 +63,11 @@ absl::StatusOr<PageScanner> PageScanner::Open(Site& site, const std::string& nam
   options.read_only = true;
   options.reader_name = std::move(reader);
   options.only_at = at.lsn;
-  const auto volume = OpenVolume(site, name, at.timeline, std::move(options));
-  if (!volume.ok()) return volume.status();
+  ASSIGN_OR_RETURN(const auto volume, OpenVolume(site, name, at.timeline, std::move(options)));
   for (int attempt = 1;; ++attempt) {
-    auto scanner = Of(*volume, site.port(), at.lsn);
-    if (scanner.ok() || (*volume)->vdl() >= at.lsn || attempt == kPinAttempts) return scanner;
-    if (absl::Status slept = Sleep(site, kPinPause); !slept.ok()) return slept;
+    auto scanner = Of(volume, site.port(), at.lsn);
+    if (scanner.ok() || volume->vdl() >= at.lsn || attempt == kPinAttempts) return scanner;
+    RETURN_IF_ERROR(Sleep(site, kPinPause));
   }
 }
 
@@ -102,9 +101,8 @@ absl::StatusOr<std::vector<compute::PageDigest>> PageScanner::Digests(uint64_t f
                                                                       uint64_t count) const {
   std::vector<compute::PageDigest> all(count);
   const std::vector<PageNo> pages = Written(first, count);
-  const auto digests = volume_->ReadDigests(pages, at_);
-  if (!digests.ok()) return digests.status();
-  for (size_t i = 0; i < pages.size(); ++i) all[pages[i].value() - first] = (*digests)[i];
+  ASSIGN_OR_RETURN(const auto digests, volume_->ReadDigests(pages, at_));
+  for (size_t i = 0; i < pages.size(); ++i) all[pages[i].value() - first] = digests[i];
   return all;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 
 namespace hexad::follow {
 namespace {
@@ -37,7 +38,7 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenVolume(Site& site, const st
   options.stop = site.stop_token();
   options.cache_bytes = kCacheBytes;
   auto volume = site.cluster().Open(name, options);
-  if (absl::Status running = CheckRunning(site); !running.ok()) return running;
+  RETURN_IF_ERROR(CheckRunning(site));
   if (!volume.ok() || timeline == TimelineId()) return volume;
   if ((*volume)->Status().manifest.timeline != timeline) return NameReused(name);
   return volume;
@@ -46,9 +47,8 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenVolume(Site& site, const st
 absl::StatusOr<quorum::Manifest> Inspect(Site& site, const std::string& name) {
   auto options = compute::OpenOptions::ForInspection();
   options.claim.term = 0;
-  const auto volume = OpenVolume(site, name, TimelineId(), std::move(options));
-  if (!volume.ok()) return volume.status();
-  return (*volume)->Status().manifest;
+  ASSIGN_OR_RETURN(const auto volume, OpenVolume(site, name, TimelineId(), std::move(options)));
+  return volume->Status().manifest;
 }
 
 absl::StatusOr<compute::VolumeEntry> FindTimeline(Site& site, const std::string& name,

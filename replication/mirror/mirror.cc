@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 #include "quorum/whole_page.h"
 #include "replication/core/roles.h"
@@ -49,8 +50,7 @@ class MirrorRun {
   Instant Now() const { return source_.port().Now(); }
 
   absl::Status On(follow::SourceChanged& changed) {
-    absl::Status status = CheckSource(replayer_.manifest(), changed.manifest);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(CheckSource(replayer_.manifest(), changed.manifest));
     tracker_.progress().retention = changed.manifest.retention;
     const quorum::ReplicationState& theirs = changed.manifest.replication;
     const bool has_new_term =
@@ -71,19 +71,17 @@ class MirrorRun {
     INVARIANT(source_manifest_.has_value());
     options_.note(absl::StrCat("copying the pages that differ at LSN ", jump.to.lsn.value(), ": ",
                                Describe(jump.cause)));
-    const auto own = replayer_.BeginCopy();
-    if (!own.ok()) return own.status();
-    auto image = PageScanner::Open(source_, entry_.name, jump.to, "mirror");
-    if (!image.ok()) return image.status();
-    absl::Status status = Copy(*image, *own);
-    const quorum::Manifest& geometry = image->manifest();
+    ASSIGN_OR_RETURN(const auto own, replayer_.BeginCopy());
+    ASSIGN_OR_RETURN(auto image, PageScanner::Open(source_, entry_.name, jump.to, "mirror"));
+    absl::Status status = Copy(image, own);
+    const quorum::Manifest& geometry = image.manifest();
     const uint64_t pages = geometry.pgs.size() * uint64_t{geometry.pages_per_pg};
     if (status.ok()) status = replayer_.EndCopy(jump.to, pages);
     if (status.ok()) status = Publish();
     if (!status.ok()) return status;
     options_.note(absl::StrCat(tracker_.progress().copy->copied_pages, " pages copied"));
     tracker_.progress().copy.reset();
-    log_hold_ = *std::move(image);
+    log_hold_ = std::move(image);
     return absl::OkStatus();
   }
 
@@ -106,15 +104,13 @@ class MirrorRun {
   absl::Status CopyRange(const PageScanner& image, const PageScanner& own, uint64_t first,
                          uint64_t count) {
     const bool is_new = own.Written(first, count).empty();
-    const auto pages = is_new ? image.Written(first, count) : Differing(image, own, first, count);
-    if (!pages.ok()) return pages.status();
-    const auto read = image.Read(*pages);
-    if (!read.ok()) return read.status();
-    for (size_t i = 0; i < pages->size(); ++i) {
-      if (is_new && quorum::PageChecksum((*read)[i].page) == 0) continue;
+    ASSIGN_OR_RETURN(const auto pages,
+                     is_new ? image.Written(first, count) : Differing(image, own, first, count));
+    ASSIGN_OR_RETURN(const auto read, image.Read(pages));
+    for (size_t i = 0; i < pages.size(); ++i) {
+      if (is_new && quorum::PageChecksum(read[i].page) == 0) continue;
       ++tracker_.progress().copy->copied_pages;
-      absl::Status status = replayer_.Put((*pages)[i], (*read)[i].page);
-      if (!status.ok()) return status;
+      RETURN_IF_ERROR(replayer_.Put(pages[i], read[i].page));
     }
     return absl::OkStatus();
   }
@@ -122,15 +118,13 @@ class MirrorRun {
   // The pages to read. It clears those that are zeros at the source.
   absl::StatusOr<std::vector<PageNo>> Differing(const PageScanner& image, const PageScanner& own,
                                                 uint64_t first, uint64_t count) {
-    const auto theirs = image.Digests(first, count);
-    if (!theirs.ok()) return theirs.status();
-    const auto ours = own.Digests(first, count);
-    if (!ours.ok()) return ours.status();
+    ASSIGN_OR_RETURN(const auto theirs, image.Digests(first, count));
+    ASSIGN_OR_RETURN(const auto ours, own.Digests(first, count));
     std::vector<PageNo> pages;
     for (uint64_t i = 0; i < count; ++i) {
-      if ((*theirs)[i].checksum == (*ours)[i].checksum) continue;
+      if (theirs[i].checksum == ours[i].checksum) continue;
       const PageNo page(static_cast<uint32_t>(first + i));
-      if ((*theirs)[i].checksum != 0) {
+      if (theirs[i].checksum != 0) {
         pages.push_back(page);
       } else if (absl::Status status = replayer_.Put(page, {}); !status.ok()) {
         return status;
@@ -141,8 +135,7 @@ class MirrorRun {
 
   absl::Status Publish() {
     const bool is_primary = source_manifest_->replication.is_primary();
-    absl::Status status = replayer_.Publish(is_primary ? &*source_manifest_ : nullptr);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(replayer_.Publish(is_primary ? &*source_manifest_ : nullptr));
     unpublished_ = false;
     publish_at_ = Now() + options_.publish_every;
     report_at_ = Instant();
@@ -179,21 +172,17 @@ class MirrorRun {
 
 absl::Status RunMirror(follow::Site& local, follow::Site& source, const std::string& volume,
                        const MirrorOptions& options) {
-  const auto seen = follow::Inspect(local, volume);
-  if (!seen.ok()) return seen.status();
-  if (seen->replication.role != quorum::VolumeRole::kMirror) {
+  ASSIGN_OR_RETURN(const auto seen, follow::Inspect(local, volume));
+  if (seen.replication.role != quorum::VolumeRole::kMirror) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "volume ", volume, " is not a mirror; its role is ", NameOf(seen->replication.role)));
+        "volume ", volume, " is not a mirror; its role is ", NameOf(seen.replication.role)));
   }
   // Each opening begins an epoch, so look at the source first.
-  const auto primary = follow::Inspect(source, volume);
-  if (!primary.ok()) return primary.status();
-  if (absl::Status status = CheckSource(*seen, *primary); !status.ok()) return status;
-  const auto entry = follow::FindTimeline(source, volume, primary->timeline);
-  if (!entry.ok()) return entry.status();
-  const auto replayer = Replayer::Open(local, *seen, options.replayer);
-  if (!replayer.ok()) return replayer.status();
-  return MirrorRun(local, source, *entry, **replayer, options).Run();
+  ASSIGN_OR_RETURN(const auto primary, follow::Inspect(source, volume));
+  RETURN_IF_ERROR(CheckSource(seen, primary));
+  ASSIGN_OR_RETURN(const auto entry, follow::FindTimeline(source, volume, primary.timeline));
+  ASSIGN_OR_RETURN(const auto replayer, Replayer::Open(local, seen, options.replayer));
+  return MirrorRun(local, source, entry, *replayer, options).Run();
 }
 
 }  // namespace hexad::mirror

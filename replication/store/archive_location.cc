@@ -100,20 +100,19 @@ absl::Status ChooseEndpointVariant(const AwsProfile& role, const AwsProfile& set
 
 absl::Status ResolveS3(ArchiveLocation& location) {
   FillFromEnvironment(location.endpoint, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
-  const auto profile = ChooseCredentials(location);
-  if (!profile.ok()) return profile.status();
+  ASSIGN_OR_RETURN(const auto profile, ChooseCredentials(location));
   const auto fill = [](std::string& field, std::initializer_list<const char*> variables,
                        const std::string& otherwise) {
     FillFromEnvironment(field, variables);
     if (field.empty()) field = otherwise;
   };
-  if (location.endpoint.empty()) location.endpoint = profile->EndpointOf("s3");
-  fill(location.region, {"AWS_REGION", "AWS_DEFAULT_REGION"}, profile->Get("region"));
+  if (location.endpoint.empty()) location.endpoint = profile.EndpointOf("s3");
+  fill(location.region, {"AWS_REGION", "AWS_DEFAULT_REGION"}, profile.Get("region"));
   if (location.region.empty()) location.region = "us-east-1";
-  fill(location.ca_bundle, {"AWS_CA_BUNDLE"}, profile->Get("ca_bundle"));
-  const auto address = ParseS3Address(location.url, location.endpoint, location.region);
-  if (!address.ok()) return address.status();
-  location.url = absl::StrCat("s3://", address->bucket, "/", address->prefix);
+  fill(location.ca_bundle, {"AWS_CA_BUNDLE"}, profile.Get("ca_bundle"));
+  ASSIGN_OR_RETURN(const auto address,
+                   ParseS3Address(location.url, location.endpoint, location.region));
+  location.url = absl::StrCat("s3://", address.bucket, "/", address.prefix);
   location.url.pop_back();
 
   absl::Status status;
@@ -124,11 +123,11 @@ absl::Status ResolveS3(ArchiveLocation& location) {
   const AwsProfile role = ProfileOf(location).value_or(AwsProfile());
   if (!role.Get("role_arn").empty()) {
     fill(location.sts_endpoint, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"},
-         profile->EndpointOf("sts"));
+         profile.EndpointOf("sts"));
     // It is stored and shown, so it must hold no password.
     status.Update(ParseS3Address(location.url, location.sts_endpoint, location.region).status());
   }
-  status.Update(ChooseEndpointVariant(role, *profile, address->bucket, location));
+  status.Update(ChooseEndpointVariant(role, profile, address.bucket, location));
   return status;
 }
 
@@ -191,15 +190,14 @@ absl::StatusOr<ArchiveLocation> SaveSecrets(ArchiveLocation location,
 
 absl::StatusOr<CredentialsSummary> DescribeCredentials(const ArchiveLocation& location) {
   constexpr size_t kShownOfKey = 4;
-  const auto profile = ProfileOf(location);
-  if (!profile.ok()) return profile.status();
-  const std::string key = profile->Get("aws_access_key_id");
-  switch (KindOf(*profile)) {
+  ASSIGN_OR_RETURN(const auto profile, ProfileOf(location));
+  const std::string key = profile.Get("aws_access_key_id");
+  switch (KindOf(profile)) {
     case CredentialKind::kWebIdentity:
     case CredentialKind::kAssumedRole:
-      return CredentialsSummary{"the role " + profile->Get("role_arn")};
+      return CredentialsSummary{"the role " + profile.Get("role_arn")};
     case CredentialKind::kProcess:
-      return CredentialsSummary{"the credential_process of " + profile->where};
+      return CredentialsSummary{"the credential_process of " + profile.where};
     case CredentialKind::kContainer:
       return CredentialsSummary{"the container's role"};
     case CredentialKind::kInstanceRole:
@@ -207,7 +205,7 @@ absl::StatusOr<CredentialsSummary> DescribeCredentials(const ArchiveLocation& lo
     default:
       return CredentialsSummary{
           "the access key ..." + key.substr(key.size() - std::min(key.size(), kShownOfKey)),
-          !profile->Get("aws_session_token").empty()};
+          !profile.Get("aws_session_token").empty()};
   }
 }
 

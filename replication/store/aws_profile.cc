@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "process/status_macros.h"
 #include "replication/store/secret_files.h"
 
 namespace hexad::backup {
@@ -36,18 +37,17 @@ bool IsCommand(const std::string& name) { return name == "credential_process"; }
 
 absl::StatusOr<AwsProfile> ReadProfile(const std::string& path, const std::string& name) {
   if (path.empty()) return absl::NotFoundError("");
-  const auto file = ReadSecretFile(path);
-  if (!file.ok()) return file.status();
-  auto profile = ParseProfile(file->bytes, path, name);
+  ASSIGN_OR_RETURN(const auto file, ReadSecretFile(path));
+  auto profile = ParseProfile(file.bytes, path, name);
   if (!profile.ok()) return profile;
   const bool has_secret = !profile->Get("aws_secret_access_key").empty() ||
                           !profile->Get("container_authorization_token").empty();
-  if ((has_secret && !file->is_private) || file->is_open_to_all) {
+  if ((has_secret && !file.is_private) || file.is_open_to_all) {
     return absl::InvalidArgumentError("other users can access the credentials file " + path +
                                       "; give it mode 600 with chmod");
   }
   if (const std::string section = profile->Get("services"); !section.empty()) {
-    auto services = ParseProfile(file->bytes, path, "services " + section);
+    auto services = ParseProfile(file.bytes, path, "services " + section);
     if (!services.ok()) return absl::InvalidArgumentError(services.status().message());
     profile->settings.merge(services->settings);
   }
@@ -94,14 +94,13 @@ CredentialKind KindOf(const AwsProfile& profile) {
 
 absl::StatusOr<AwsProfile> ParseProfile(std::string_view text, const std::string& path,
                                         const std::string& name) {
-  const auto lines = SecretLines(text, path);
-  if (!lines.ok()) return lines.status();
+  ASSIGN_OR_RETURN(const auto lines, SecretLines(text, path));
   const std::string wanted = name.empty() ? "default" : name;
   AwsProfile profile{.where = absl::StrCat("profile [", wanted, "] of ", path)};
   std::string section = "default";
   std::string parent;  // with its dot: the last setting, if it has no value
   bool found = false;
-  for (const auto& [where, line, is_indented] : *lines) {
+  for (const auto& [where, line, is_indented] : lines) {
     if (line.starts_with('[') && line.ends_with(']')) {
       const absl::string_view title = absl::string_view(line).substr(1, line.size() - 2);
       section = Unquoted(absl::StripPrefix(absl::StripAsciiWhitespace(title), "profile "));

@@ -15,6 +15,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "process/spawn.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
 
 namespace hexad::backup {
@@ -78,14 +79,13 @@ absl::StatusOr<std::vector<std::string>> SplitCommand(const std::string& command
 
 absl::StatusOr<std::string> RunCredentialProcess(const std::string& command,
                                                  const std::stop_token& stop) {
-  const auto words = SplitCommand(command);
-  if (!words.ok()) return words.status();
-  const std::string name = "credential_process " + words->front();
+  ASSIGN_OR_RETURN(const auto words, SplitCommand(command));
+  const std::string name = "credential_process " + words.front();
   std::array<int, 2> ends = {};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "cannot run " + name);
   process::UniqueFd from(ends[0]);
   process::UniqueFd to(ends[1]);
-  const process::Spawned child = process::Spawn({.argv = *words,
+  const process::Spawned child = process::Spawn({.argv = words,
                                                  .output = to.get(),
                                                  .descriptors = std::vector<int>(),
                                                  .reset_signals = true});

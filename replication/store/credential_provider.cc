@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "replication/store/amazon_endpoints.h"
 #include "replication/store/credential_process.h"
 
@@ -71,9 +72,8 @@ CredentialProvider::CredentialProvider(ArchiveLocation location, std::stop_token
       clock_(std::move(clock)) {}
 
 absl::StatusOr<S3Credentials> CredentialProvider::Get(bool were_refused) {
-  auto profile = ProfileOf(location_);
-  if (!profile.ok()) return profile.status();
-  if (cached_.has_value() && cached_->profile != *profile) cached_.reset();
+  ASSIGN_OR_RETURN(auto profile, ProfileOf(location_));
+  if (cached_.has_value() && cached_->profile != profile) cached_.reset();
   const absl::Time now = clock_();
   if (cached_.has_value()) {
     const bool is_due = were_refused || now >= cached_->renew_at;
@@ -82,9 +82,9 @@ absl::StatusOr<S3Credentials> CredentialProvider::Get(bool were_refused) {
     }
   }
   const bool has_fallback = cached_.has_value() && !were_refused;
-  auto renewed = has_fallback ? Obtain(*profile, 0) : ObtainWithRetries(*profile);
+  auto renewed = has_fallback ? Obtain(profile, 0) : ObtainWithRetries(profile);
   if (renewed.ok()) {
-    cached_ = {*std::move(profile), *renewed, clock_(), RenewalTime(*renewed, now)};
+    cached_ = {std::move(profile), *renewed, clock_(), RenewalTime(*renewed, now)};
     return renewed;
   }
   if (!has_fallback) return renewed;

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "replication/store/durable_file.h"
 #include "replication/store/sealed_object.h"
 
@@ -103,7 +104,7 @@ absl::Status DirectoryStore::CheckRoot() const {
 }
 
 absl::Status DirectoryStore::Scan(const std::string& directory, EntryVisitor visit) const {
-  if (absl::Status status = CheckStop(); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckStop());
   std::error_code error;
   for (std::filesystem::directory_iterator at(PathOf(directory), error), end; !error && at != end;
        at.increment(error)) {
@@ -159,11 +160,11 @@ absl::Status DirectoryStore::Put(std::vector<Object> objects) {
 }
 
 absl::StatusOr<std::string> DirectoryStore::GetOne(const std::string& name) const {
-  if (absl::Status status = CheckStop(); !status.ok()) return status;
-  if (absl::Status status = CheckObjectName(name); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckStop());
+  RETURN_IF_ERROR(CheckObjectName(name));
   auto file = ReadRegularFile(PathOf(name), kMaxStoredBytes);
   if (file.ok()) return std::move(file->bytes);
-  if (absl::Status status = CheckRoot(); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckRoot());
   const absl::Status& status = file.status();
   if (absl::IsNotFound(status)) {
     return absl::NotFoundError("object " + name + " is missing from " + root_);
@@ -225,11 +226,11 @@ absl::StatusOr<std::vector<std::string>> DirectoryStore::ListRoot() {
 }
 
 absl::Status DirectoryStore::Delete(std::span<const std::string> names) {
-  if (absl::Status status = CheckRoot(); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckRoot());
   DirectorySet directories;
   for (const std::string& name : names) {
-    if (absl::Status status = CheckStop(); !status.ok()) return status;
-    if (absl::Status status = CheckObjectName(name); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckStop());
+    RETURN_IF_ERROR(CheckObjectName(name));
     const std::string path = PathOf(name);
     if (unlink(path.c_str()) != 0 && errno != ENOENT) return FileError(errno, "delete", path);
     for (std::string& directory : Ancestors(name)) directories.insert(std::move(directory));

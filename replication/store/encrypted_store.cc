@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 
 namespace hexad::backup {
@@ -23,9 +24,9 @@ EncryptedStore::EncryptedStore(std::unique_ptr<Backend> backend, const SecretKey
 
 absl::Status EncryptedStore::Put(std::vector<Object> objects) {
   fetched_.clear();
-  if (absl::Status status = CheckObjects(objects, kMaxObjectBytes); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckObjects(objects, kMaxObjectBytes));
   for (Object& object : objects) {
-    if (absl::Status status = CheckNotKeyObject(object.name); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckNotKeyObject(object.name));
     std::string sealed = SealObject(keys_.begin()->second, object.name, object.bytes);
     object.bytes.swap(sealed);  // frees the plaintext before the next object
   }
@@ -34,16 +35,14 @@ absl::Status EncryptedStore::Put(std::vector<Object> objects) {
 
 absl::StatusOr<SecretKey> EncryptedStore::FindKey(const std::string& name,
                                                   std::string_view sealed) {
-  const auto id = SealedKeyId(name, sealed);
-  if (!id.ok()) return id.status();
-  if (keys_.contains(*id)) return keys_.at(*id);
+  ASSIGN_OR_RETURN(const auto id, SealedKeyId(name, sealed));
+  if (keys_.contains(id)) return keys_.at(id);
   // Its writer may have created the archive at the same time as this process.
-  auto keyring = LoadKeyring(*backend_, file_key_);
-  if (!keyring.ok()) return keyring.status();
-  keys_.merge(keyring->keys);
-  if (keys_.contains(*id)) return keys_.at(*id);
-  if (keyring->locked.contains(*id)) {
-    const absl::Status& why = keyring->locked.at(*id);
+  ASSIGN_OR_RETURN(auto keyring, LoadKeyring(*backend_, file_key_));
+  keys_.merge(keyring.keys);
+  if (keys_.contains(id)) return keys_.at(id);
+  if (keyring.locked.contains(id)) {
+    const absl::Status& why = keyring.locked.at(id);
     return absl::Status(why.code(), absl::StrCat("cannot decrypt ", name, ": ", why.message()));
   }
   return absl::DataLossError("object " + name +
@@ -51,9 +50,8 @@ absl::StatusOr<SecretKey> EncryptedStore::FindKey(const std::string& name,
 }
 
 absl::StatusOr<std::string> EncryptedStore::Unseal(const std::string& name, std::string sealed) {
-  const auto key = FindKey(name, sealed);
-  if (!key.ok()) return key.status();
-  return UnsealObject(*key, name, std::move(sealed));
+  ASSIGN_OR_RETURN(const auto key, FindKey(name, sealed));
+  return UnsealObject(key, name, std::move(sealed));
 }
 
 std::vector<absl::StatusOr<std::string>> EncryptedStore::Get(std::span<const std::string> names) {
@@ -100,7 +98,7 @@ absl::StatusOr<std::vector<std::string>> EncryptedStore::ListDirectories(
 absl::Status EncryptedStore::Delete(std::span<const std::string> names) {
   fetched_.clear();
   for (const std::string& name : names) {
-    if (absl::Status status = CheckNotKeyObject(name); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckNotKeyObject(name));
   }
   return backend_->Delete(names);
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "process/status_macros.h"
 
 namespace hexad::backup {
 namespace {
@@ -46,10 +47,9 @@ absl::Status Keyring::CheckUnlocked() const {
 }
 
 absl::StatusOr<Keyring> LoadKeyring(Backend& backend, const SecretKey& file_key) {
-  const auto names = backend.ListRoot();
-  if (!names.ok()) return names.status();
+  ASSIGN_OR_RETURN(const auto names, backend.ListRoot());
   Keyring keyring;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (!IsKeyObject(name)) continue;
     const std::vector<std::string> parts = KeyNameParts(name);
     if (parts[1] != file_key.Id()) {
@@ -84,10 +84,9 @@ absl::Status AddDataKey(Backend& backend, const SecretKey& file_key, const Secre
 
 absl::Status RefreshKeyObjects(Backend& backend, const SecretKey& file_key,
                                const std::map<std::string, SecretKey>& keys, bool all) {
-  const auto names = backend.ListRoot();
-  if (!names.ok()) return names.status();
+  ASSIGN_OR_RETURN(const auto names, backend.ListRoot());
   std::map<std::string, SecretKey> lost = keys;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (!IsKeyObject(name)) continue;
     const std::vector<std::string> parts = KeyNameParts(name);
     absl::StatusOr<std::string> sealed = std::move(backend.Get({&name, 1}).front());
@@ -100,18 +99,17 @@ absl::Status RefreshKeyObjects(Backend& backend, const SecretKey& file_key,
     const bool is_damaged = is_ours && !UnsealObject(file_key, name, *sealed).ok();
     if (is_damaged) sealed = SealObject(file_key, name, keys.at(parts[2]).ToBytes());
     if (!all && !is_damaged) continue;
-    if (absl::Status status = backend.Put({{name, *std::move(sealed)}}); !status.ok())
-      return status;
+    RETURN_IF_ERROR(backend.Put({{name, *std::move(sealed)}}));
   }
   for (const auto& [id, key] : lost) {
-    if (absl::Status status = AddDataKey(backend, file_key, key); !status.ok()) return status;
+    RETURN_IF_ERROR(AddDataKey(backend, file_key, key));
   }
   return absl::OkStatus();
 }
 
 absl::Status RewrapKeys(Backend& backend, const Keyring& old_keys, const SecretKey& new_key) {
   for (const auto& [id, key] : old_keys.keys) {
-    if (absl::Status status = AddDataKey(backend, new_key, key); !status.ok()) return status;
+    RETURN_IF_ERROR(AddDataKey(backend, new_key, key));
   }
   return backend.Delete(old_keys.objects);
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "replication/store/credential_provider.h"
 #include "replication/store/directory_store.h"
 #include "replication/store/encrypted_store.h"
@@ -39,11 +40,11 @@ class Backends {
   absl::StatusOr<std::unique_ptr<Backend>> Open(const S3Timeouts& timeouts,
                                                 const std::string& marker) const {
     if (!location_.is_s3()) return std::make_unique<DirectoryStore>(location_.url, marker, stop_);
-    auto address = ParseS3Address(location_.url, location_.endpoint, location_.region);
-    if (!address.ok()) return address.status();
-    if (absl::Status status = credentials_->Get().status(); !status.ok()) return status;
+    ASSIGN_OR_RETURN(auto address,
+                     ParseS3Address(location_.url, location_.endpoint, location_.region));
+    RETURN_IF_ERROR(credentials_->Get().status());
     return std::make_unique<S3Store>(
-        S3Connection{std::move(*address), location_.ca_bundle, timeouts, stop_, location_.parallel},
+        S3Connection{std::move(address), location_.ca_bundle, timeouts, stop_, location_.parallel},
         [credentials = credentials_](bool were_refused) { return credentials->Get(were_refused); });
   }
 
@@ -77,19 +78,16 @@ absl::Status CheckKeyFileIsOutside(const std::string& key_file, const ArchiveLoc
 // the old one is lost, and expiry might delete files of others.
 absl::StatusOr<bool> HasArchive(Backend& backend, const std::string& url) {
   // In this order, because a concurrent creator writes its key before any directory.
-  auto others = backend.ListDirectories("");
-  if (!others.ok()) return others.status();
-  const auto root = backend.ListRoot();
-  if (!root.ok()) return root.status();
-  if (std::ranges::any_of(*root, IsKeyObject)) return true;
-  for (const std::string& name : *root) {
-    if (!name.starts_with(kProbePrefix) && !name.starts_with('.')) others->push_back(name);
+  ASSIGN_OR_RETURN(auto others, backend.ListDirectories(""));
+  ASSIGN_OR_RETURN(const auto root, backend.ListRoot());
+  if (std::ranges::any_of(root, IsKeyObject)) return true;
+  for (const std::string& name : root) {
+    if (!name.starts_with(kProbePrefix) && !name.starts_with('.')) others.push_back(name);
   }
-  if (others->empty()) return false;
-  return absl::FailedPreconditionError(
-      absl::StrCat(url, " contains ", others->front(),
-                   " but no key object; choose an empty location, or, if it ",
-                   "is an archive, copy its ", kKeyObjectPrefix, "* objects back"));
+  if (others.empty()) return false;
+  return absl::FailedPreconditionError(absl::StrCat(
+      url, " contains ", others.front(), " but no key object; choose an empty location, or, if it ",
+      "is an archive, copy its ", kKeyObjectPrefix, "* objects back"));
 }
 
 absl::Status ProbeBackend(Backend& backend, const ArchiveLocation& location) {
@@ -104,7 +102,7 @@ absl::Status ProbeBackend(Backend& backend, const ArchiveLocation& location) {
     return root.ok() ? expect((std::ranges::count(*root, name) > 0) == listed, failure)
                      : root.status();
   };
-  if (absl::Status status = backend.Put({{name, name}}); !status.ok()) return status;
+  RETURN_IF_ERROR(backend.Put({{name, name}}));
   const absl::StatusOr<std::string> bytes = std::move(backend.Get({&name, 1}).front());
   absl::Status status =
       bytes.ok() ? expect(*bytes == name, "it returned other bytes than it got") : bytes.status();
@@ -128,16 +126,14 @@ absl::Status MentionKeyFile(const absl::Status& status, bool created, const std:
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenWith(const Backends& backends,
                                                       const ArchiveLocation& location) {
-  const auto key = ReadKeyFile(location.key_file);
-  if (!key.ok()) return key.status();
+  ASSIGN_OR_RETURN(const auto key, ReadKeyFile(location.key_file));
   auto backend = backends.ForSetup();
   if (!backend.ok()) return backend.status();
-  auto keyring = LoadKeyring(**backend, *key);
-  if (!keyring.ok()) return keyring.status();
-  if (absl::Status status = CheckOpens(*keyring, location); !status.ok()) return status;
-  backend = backends.ForData(keyring->keys.begin()->first);
+  ASSIGN_OR_RETURN(auto keyring, LoadKeyring(**backend, key));
+  RETURN_IF_ERROR(CheckOpens(keyring, location));
+  backend = backends.ForData(keyring.keys.begin()->first);
   if (!backend.ok()) return backend.status();
-  return std::make_unique<EncryptedStore>(std::move(*backend), *key, std::move(*keyring));
+  return std::make_unique<EncryptedStore>(std::move(*backend), key, std::move(keyring));
 }
 
 }  // namespace
@@ -150,9 +146,8 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenArchive(const ArchiveLocation& 
 absl::StatusOr<CreatedArchive> ReopenArchive(const ArchiveLocation& location) {
   const Backends backends(location, {});
   auto store = OpenWith(backends, location);
-  const auto backend = store.ok() ? backends.ForSetup() : store.status();
-  if (!backend.ok()) return backend.status();
-  if (absl::Status status = ProbeBackend(**backend, location); !status.ok()) return status;
+  ASSIGN_OR_RETURN(const auto backend, store.ok() ? backends.ForSetup() : store.status());
+  RETURN_IF_ERROR(ProbeBackend(*backend, location));
   return CreatedArchive{std::move(*store)};
 }
 
@@ -162,52 +157,43 @@ absl::StatusOr<CreatedArchive> CreateArchive(const ArchiveLocation& location,
   if (status.ok() && !location.is_s3()) status = DirectoryStore::CreateRoot(location.url);
   if (!status.ok()) return status;
   const Backends backends(location, stop);
-  const auto backend = backends.ForSetup();
-  if (!backend.ok()) return backend.status();
-  const auto exists = HasArchive(**backend, location.url);
-  if (!exists.ok()) return exists.status();
-  if (status = ProbeBackend(**backend, location); !status.ok()) return status;
+  ASSIGN_OR_RETURN(const auto backend, backends.ForSetup());
+  ASSIGN_OR_RETURN(const auto exists, HasArchive(*backend, location.url));
+  if (status = ProbeBackend(*backend, location); !status.ok()) return status;
 
   bool created = false;
-  if (!*exists) {
-    const auto file = ReadOrCreateKeyFile(location.key_file);
-    if (!file.ok()) return file.status();
-    created = file->created;
-    status = AddDataKey(**backend, file->key, SecretKey::Random());
+  if (!exists) {
+    ASSIGN_OR_RETURN(const auto file, ReadOrCreateKeyFile(location.key_file));
+    created = file.created;
+    status = AddDataKey(*backend, file.key, SecretKey::Random());
     if (!status.ok()) return MentionKeyFile(status, created, location.key_file);
   }
   auto store = OpenWith(backends, location);
   if (!store.ok()) return MentionKeyFile(store.status(), created, location.key_file);
-  return CreatedArchive{std::move(*store), !*exists, created};
+  return CreatedArchive{std::move(*store), !exists, created};
 }
 
 absl::StatusOr<RekeyedArchive> RekeyArchive(const ArchiveLocation& location,
                                             const std::string& new_key_file,
                                             const std::stop_token& stop) {
-  if (absl::Status status = CheckKeyFileIsOutside(new_key_file, location); !status.ok()) {
-    return status;
-  }
-  const auto old_key = ReadKeyFile(location.key_file);
-  if (!old_key.ok()) return old_key.status();
-  const auto backend = Backends(location, stop).ForSetup();
-  if (!backend.ok()) return backend.status();
-  const auto keyring = LoadKeyring(**backend, *old_key);
-  if (!keyring.ok()) return keyring.status();
-  if (absl::Status status = CheckOpens(*keyring, location); !status.ok()) {
+  RETURN_IF_ERROR(CheckKeyFileIsOutside(new_key_file, location));
+  ASSIGN_OR_RETURN(const auto old_key, ReadKeyFile(location.key_file));
+  ASSIGN_OR_RETURN(const auto backend, Backends(location, stop).ForSetup());
+  ASSIGN_OR_RETURN(const auto keyring, LoadKeyring(*backend, old_key));
+  if (absl::Status status = CheckOpens(keyring, location); !status.ok()) {
     // An earlier call may have finished without reporting it.
     ArchiveLocation rekeyed = location;
     rekeyed.key_file = new_key_file;
     if (absl::IsUnauthenticated(status) && OpenArchive(rekeyed, stop).ok()) return RekeyedArchive();
     return status;
   }
-  const auto file = ReadOrCreateKeyFile(new_key_file);
-  if (!file.ok()) return file.status();
-  if (file->key.bytes == old_key->bytes) {
+  ASSIGN_OR_RETURN(const auto file, ReadOrCreateKeyFile(new_key_file));
+  if (file.key.bytes == old_key.bytes) {
     return absl::InvalidArgumentError(new_key_file + " holds the current key; name a new file");
   }
-  const absl::Status status = RewrapKeys(**backend, *keyring, file->key);
-  if (!status.ok()) return MentionKeyFile(status, file->created, new_key_file);
-  return RekeyedArchive{file->created};
+  const absl::Status status = RewrapKeys(*backend, keyring, file.key);
+  if (!status.ok()) return MentionKeyFile(status, file.created, new_key_file);
+  return RekeyedArchive{file.created};
 }
 
 }  // namespace hexad::backup

@@ -69,8 +69,7 @@ absl::StatusCode FailureCode(CURLcode code, long http_status, std::string_view b
 }
 
 absl::StatusOr<std::string> Send(const RoleServices& services, const RoleRequest& request) {
-  const auto origin = OriginOf(request);
-  if (!origin.ok()) return origin.status();
+  ASSIGN_OR_RETURN(const auto origin, OriginOf(request));
   InitializeCurl();
   const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy(curl_easy_init(),
                                                                  curl_easy_cleanup);
@@ -101,7 +100,7 @@ absl::StatusOr<std::string> Send(const RoleServices& services, const RoleRequest
   set(CURLOPT_TIMEOUT_MS, kRoleTimeoutMs);
   set(CURLOPT_CONNECTTIMEOUT_MS, kRoleConnectTimeoutMs);
   if (std::string_view(request.method) != "GET") set(CURLOPT_POSTFIELDS, request.form.c_str());
-  if (origin->is_loopback || !request.may_use_proxy) set(CURLOPT_PROXY, "");
+  if (origin.is_loopback || !request.may_use_proxy) set(CURLOPT_PROXY, "");
   if (!services.ca_bundle.empty()) set(CURLOPT_CAINFO, services.ca_bundle.c_str());
   if (request.signer != nullptr) {
     set(CURLOPT_AWS_SIGV4, ("aws:amz:" + services.region + ":sts").c_str());
@@ -115,7 +114,7 @@ absl::StatusOr<std::string> Send(const RoleServices& services, const RoleRequest
   if (code == CURLE_OK && status == 200) return body;
   return absl::Status(
       FailureCode(code, status, body),
-      absl::StrCat("no credentials from ", request.service, " at ", origin->origin, ": ",
+      absl::StrCat("no credentials from ", request.service, " at ", origin.origin, ": ",
                    code != CURLE_OK ? curl_easy_strerror(code)
                                     : absl::StrCat("HTTP ", status, DescribeStsError(body))));
 }
@@ -167,25 +166,23 @@ absl::StatusOr<S3Credentials> RoleServices::AssumeRole(const AwsProfile& profile
 
 absl::StatusOr<S3Credentials> RoleServices::AssumeRoleWithWebIdentity(
     const AwsProfile& profile) const {
-  const auto token = ReadToken(profile.Get("web_identity_token_file"));
-  if (!token.ok()) return token.status();
+  ASSIGN_OR_RETURN(const auto token, ReadToken(profile.Get("web_identity_token_file")));
   return AskSts(*this, profile, "AssumeRoleWithWebIdentity",
-                {.service = {}, .url = {}, .form = "&WebIdentityToken=" + PercentEncode(*token)});
+                {.service = {}, .url = {}, .form = "&WebIdentityToken=" + PercentEncode(token)});
 }
 
 absl::StatusOr<S3Credentials> RoleServices::AskContainer(const AwsProfile& profile) const {
   RoleRequest request{"the container's endpoint", profile.Get("container_credentials_uri")};
-  const auto origin = OriginOf(request);
-  if (!origin.ok()) return origin.status();
-  if (!origin->is_loopback && !origin->origin.starts_with("https://") &&
-      std::ranges::count(kContainerOrigins, origin->origin) == 0) {
+  ASSIGN_OR_RETURN(const auto origin, OriginOf(request));
+  if (!origin.is_loopback && !origin.origin.starts_with("https://") &&
+      std::ranges::count(kContainerOrigins, origin.origin) == 0) {
     return absl::InvalidArgumentError(
         "the container's endpoint must use https://, loopback, or the address of ECS or EKS");
   }
   const std::string file = profile.Get("container_authorization_token_file");
-  const auto token = file.empty() ? profile.Get("container_authorization_token") : ReadToken(file);
-  if (!token.ok()) return token.status();
-  if (!token->empty()) request.headers.push_back("Authorization: " + *token);
+  ASSIGN_OR_RETURN(const auto token,
+                   file.empty() ? profile.Get("container_authorization_token") : ReadToken(file));
+  if (!token.empty()) request.headers.push_back("Authorization: " + token);
   const auto json = Send(*this, request);
   return json.ok() ? ParseJsonCredentials(*json, request.service) : json.status();
 }
@@ -195,17 +192,16 @@ absl::StatusOr<S3Credentials> RoleServices::AskInstance(const AwsProfile& profil
   const std::string endpoint = profile.Get("ec2_metadata_service_endpoint");
   const std::string base = absl::StrCat(
       endpoint.empty() ? kMetadataService : absl::StripSuffix(endpoint, "/"), "/latest/");
-  const auto token = Send(*this, {.service = service,
-                                  .url = base + "api/token",
-                                  .method = "PUT",
-                                  .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"}});
-  if (!token.ok()) return token.status();
+  ASSIGN_OR_RETURN(const auto token,
+                   Send(*this, {.service = service,
+                                .url = base + "api/token",
+                                .method = "PUT",
+                                .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"}}));
   RoleRequest request{.service = service,
                       .url = base + "meta-data/iam/security-credentials/",
-                      .headers = {"X-aws-ec2-metadata-token: " + *token}};
-  const auto role = Send(*this, request);
-  if (!role.ok()) return role.status();
-  request.url += PercentEncode(std::string(absl::StripAsciiWhitespace(*role)));
+                      .headers = {"X-aws-ec2-metadata-token: " + token}};
+  ASSIGN_OR_RETURN(const auto role, Send(*this, request));
+  request.url += PercentEncode(std::string(absl::StripAsciiWhitespace(role)));
   const auto json = Send(*this, request);
   return json.ok() ? ParseJsonCredentials(*json, service) : json.status();
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "process/status_macros.h"
 #include "replication/store/amazon_endpoints.h"
 
 namespace hexad::backup {
@@ -125,17 +126,16 @@ std::string S3Address::BucketUrl(const std::string& query) const {
 absl::StatusOr<S3Address> ParseS3Address(const std::string& url, const std::string& endpoint,
                                          const std::string& region) {
   S3Address address;
-  if (absl::Status status = ParseBucketAndPrefix(url, address); !status.ok()) return status;
+  RETURN_IF_ERROR(ParseBucketAndPrefix(url, address));
   if (region.empty() || region.size() > 63 || !IsAlphanumericOr(region, "-_")) {
     return absl::InvalidArgumentError(
         "the region must be a name such as us-east-1; see AWS_REGION");
   }
   address.region = region;
-  absl::Status status = ParseEndpoint(
+  RETURN_IF_ERROR(ParseEndpoint(
       endpoint.empty() ? AmazonS3Endpoint(address.bucket, region, EndpointVariant::kStandard)
                        : endpoint,
-      address);
-  if (!status.ok()) return status;
+      address));
   return address;
 }
 

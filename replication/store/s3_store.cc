@@ -4,6 +4,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "replication/store/s3_response.h"
 
 namespace hexad::backup {
@@ -57,7 +58,7 @@ absl::Status S3Store::Write(std::span<const S3Request> requests,
 }
 
 absl::Status S3Store::Put(std::vector<Object> objects) {
-  if (absl::Status status = CheckObjects(objects, kMaxStoredBytes); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckObjects(objects, kMaxStoredBytes));
   std::vector<S3Request> requests;
   std::vector<std::string> names;
   for (const auto& [name, bytes] : objects) {
@@ -70,7 +71,7 @@ absl::Status S3Store::Put(std::vector<Object> objects) {
 absl::Status S3Store::Delete(std::span<const std::string> names) {
   std::vector<S3Request> requests;
   for (const std::string& name : names) {
-    if (absl::Status status = CheckObjectName(name); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckObjectName(name));
     requests.push_back({S3Request::Kind::kDelete, client_.address().ObjectUrl(name)});
   }
   return Write(requests, names);
@@ -94,7 +95,7 @@ std::vector<absl::StatusOr<std::string>> S3Store::Get(std::span<const std::strin
 absl::Status S3Store::ListPages(const std::string& directory, const std::string& after,
                                 Listing listing,
                                 absl::FunctionRef<void(std::string_view name)> visit) {
-  if (absl::Status status = CheckDirectoryName(directory); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckDirectoryName(directory));
   const auto failure = [&](const absl::Status& why) { return Explain(why, "list", directory); };
   const std::string prefix = client_.address().prefix + directory;
   std::string query = absl::StrCat(listing == Listing::kAllObjects ? "" : "delimiter=%2F&",

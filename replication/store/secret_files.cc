@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/synchronization/mutex.h"
+#include "process/status_macros.h"
 #include "quorum/base/hex.h"
 #include "replication/store/durable_file.h"
 
@@ -62,17 +63,15 @@ bool IsPipe(const std::string& path) {
 absl::StatusOr<SecretFile> ReadSecretFile(const std::string& path) {
   if (IsPipe(path)) {
     static Pipes* const pipes = new Pipes();
-    auto bytes = pipes->Read(path);
-    if (!bytes.ok()) return bytes.status();
-    return SecretFile{*std::move(bytes)};
+    ASSIGN_OR_RETURN(auto bytes, pipes->Read(path));
+    return SecretFile{std::move(bytes)};
   }
-  auto file = ReadRegularFile(path, kMaxSecretFileBytes);
-  if (!file.ok()) return file.status();
+  ASSIGN_OR_RETURN(auto file, ReadRegularFile(path, kMaxSecretFileBytes));
   struct statvfs disk = {};
-  const bool is_read_only = (file->mode & 0222) == 0 ||
+  const bool is_read_only = (file.mode & 0222) == 0 ||
                             (statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_RDONLY) != 0);
-  return SecretFile{std::move(file->bytes), is_read_only || (file->mode & 077) == 0,
-                    !is_read_only && (file->mode & 002) != 0};
+  return SecretFile{std::move(file.bytes), is_read_only || (file.mode & 077) == 0,
+                    !is_read_only && (file.mode & 002) != 0};
 }
 
 absl::StatusOr<std::vector<SecretLine>> SecretLines(std::string_view text,
@@ -96,14 +95,13 @@ absl::StatusOr<std::vector<SecretLine>> SecretLines(std::string_view text,
 }
 
 absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string& path) {
-  const auto lines = SecretLines(text, path);
-  if (!lines.ok()) return lines.status();
+  ASSIGN_OR_RETURN(const auto lines, SecretLines(text, path));
   const auto refuse = [](const std::string& cause) {
     return absl::InvalidArgumentError(
         cause + "; a key file has one line of 64 hex digits. Check the path, or use another copy");
   };
-  if (lines->empty()) return refuse(path + ": the file has no key");
-  const auto& [where, digits, is_indented] = lines->front();
+  if (lines.empty()) return refuse(path + ": the file has no key");
+  const auto& [where, digits, is_indented] = lines.front();
   const auto bad = std::ranges::find_if_not(digits, absl::ascii_isxdigit);
   if (bad != digits.end()) {
     return refuse(absl::StrCat(where, "character ", bad - digits.begin() + 1, " is no hex digit"));
@@ -111,7 +109,7 @@ absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string&
   if (digits.size() != kKeyDigits) {
     return refuse(absl::StrCat(where, "the key has ", digits.size(), " digits"));
   }
-  if (lines->size() > 1) return refuse((*lines)[1].where + "more text follows the key");
+  if (lines.size() > 1) return refuse(lines[1].where + "more text follows the key");
   return SecretKey::FromBytes(BytesOfHex(digits).value());
 }
 

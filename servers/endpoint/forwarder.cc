@@ -14,6 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "process/status_macros.h"
 #include "quorum/base/check.h"
 #include "servers/endpoint/connection_set.h"
 
@@ -139,11 +140,10 @@ absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address,
   const auto current = loop_.Read(id_, [&](const auto& all) { return all.PortAt(route, address); });
   if (current) return *current;
   StopListening(route);
-  auto socket = listen(address);
-  if (!socket.ok()) return socket.status();
-  absl::StatusOr<int> port = process::LocalPort(socket->fd());
+  ASSIGN_OR_RETURN(auto socket, listen(address));
+  absl::StatusOr<int> port = process::LocalPort(socket.fd());
   loop_.Change(id_, [&](ConnectionSet& all) {
-    if (!all.Listen(route, address, *std::move(socket))) {
+    if (!all.Listen(route, address, std::move(socket))) {
       port = absl::ResourceExhaustedError("cannot add " + address + " to the event loop");
     }
   });
@@ -159,14 +159,13 @@ absl::Status Endpoint::Offer(const Backend& backend) {
     return absl::OkStatus();
   }
   if (backend.index < kWriterIndex) return absl::InvalidArgumentError("negative backend index");
-  auto addresses = ResolveHostPort(backend.address);
-  if (!addresses.ok()) return addresses.status();
+  ASSIGN_OR_RETURN(auto addresses, ResolveHostPort(backend.address));
   absl::StatusOr<std::vector<process::SocketAddress>> sources =
       std::vector<process::SocketAddress>();
   if (!backend.source.empty()) sources = ResolveHostPort(backend.source + ":0");
   if (!sources.ok()) return sources.status();
   loop_.Change(id_, [&](ConnectionSet& all) {
-    all.Offer({backend, *std::move(addresses), *std::move(sources)});
+    all.Offer({backend, std::move(addresses), *std::move(sources)});
   });
   return absl::OkStatus();
 }

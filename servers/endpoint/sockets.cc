@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
 #include "topology/address.h"
 
@@ -64,9 +65,8 @@ absl::StatusOr<std::vector<SocketAddress>> ResolveHostPort(const std::string& ho
 }
 
 absl::StatusOr<Socket> ListenAt(const std::string& host_port) {
-  const auto addresses = ResolveHostPort(host_port);
-  if (!addresses.ok()) return addresses.status();
-  const SocketAddress& address = addresses->front();
+  ASSIGN_OR_RETURN(const auto addresses, ResolveHostPort(host_port));
+  const SocketAddress& address = addresses.front();
   Socket socket(process::NewSocket(address).Release());
   if (socket.is_open()) {
     SetOption(socket, SOL_SOCKET, SO_REUSEADDR, 1);

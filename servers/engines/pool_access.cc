@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
@@ -24,11 +25,7 @@ absl::StatusOr<std::string> EnsurePoolPassword(const std::string& recipe_dir,
   auto password = ReadPoolPassword(recipe_dir, secrets_dir);
   if (!secrets_dir.empty() || !absl::IsNotFound(password.status())) return password;
   password = absl::BytesToHexString(SecureRandomBytes(16));
-  if (absl::Status saved =
-          process::WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600);
-      !saved.ok()) {
-    return saved;
-  }
+  RETURN_IF_ERROR(process::WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600));
   return password;
 }
 
@@ -36,11 +33,9 @@ absl::StatusOr<std::string> EnsurePoolPassword(const std::string& recipe_dir,
 // salt must survive a restart, on any host.
 absl::StatusOr<std::string> HashWithClusterSalt(const std::string& secrets_dir) {
   constexpr size_t kSaltBytes = 16;
-  const auto password = ReadServerPassword(secrets_dir);
-  if (!password.ok()) return password.status();
-  const auto authority = hexad::process::ReadFile(secrets_dir + "/ca.crt");
-  if (!authority.ok()) return authority.status();
-  return SaltedHashForPostgres(*password, Sha256Of(*authority).substr(0, kSaltBytes));
+  ASSIGN_OR_RETURN(const auto password, ReadServerPassword(secrets_dir));
+  ASSIGN_OR_RETURN(const auto authority, hexad::process::ReadFile(secrets_dir + "/ca.crt"));
+  return SaltedHashForPostgres(password, Sha256Of(authority).substr(0, kSaltBytes));
 }
 
 }  // namespace
@@ -48,9 +43,8 @@ absl::StatusOr<std::string> HashWithClusterSalt(const std::string& secrets_dir) 
 absl::StatusOr<std::string> ReadPoolPassword(const std::string& recipe_dir,
                                              const std::string& secrets_dir) {
   if (secrets_dir.empty()) return hexad::process::ReadFile(PoolPasswordFile(recipe_dir));
-  const auto password = ReadServerPassword(secrets_dir);
-  if (!password.ok()) return password.status();
-  return absl::BytesToHexString(Sha256Of(absl::StrCat(kPoolRole, " ", *password)));
+  ASSIGN_OR_RETURN(const auto password, ReadServerPassword(secrets_dir));
+  return absl::BytesToHexString(Sha256Of(absl::StrCat(kPoolRole, " ", password)));
 }
 
 PoolRules ReadPoolRules(const std::string& recipe_dir) {
@@ -63,14 +57,12 @@ PoolRules ReadPoolRules(const std::string& recipe_dir) {
 absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
                                        const std::string& secrets_dir) {
   std::string script = absl::StrCat("pool_role=", kPoolRole, "\n");
-  const auto password = EnsurePoolPassword(recipe_dir, secrets_dir);
-  if (!password.ok()) return password.status();
-  absl::StrAppend(&script, "pool_hash=", process::Quoted(HashForPostgres(*password)),
+  ASSIGN_OR_RETURN(const auto password, EnsurePoolPassword(recipe_dir, secrets_dir));
+  absl::StrAppend(&script, "pool_hash=", process::Quoted(HashForPostgres(password)),
                   "\nhba_checksum=", process::Quoted(kHbaChecksumSql), "\n", kPoolScript);
   if (secrets_dir.empty()) return script;
-  const auto hash = HashWithClusterSalt(secrets_dir);
-  if (!hash.ok()) return hash.status();
-  return absl::StrCat(script, "password_hash=", process::Quoted(*hash), "\n");
+  ASSIGN_OR_RETURN(const auto hash, HashWithClusterSalt(secrets_dir));
+  return absl::StrCat(script, "password_hash=", process::Quoted(hash), "\n");
 }
 
 std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, "\n", kNoPoolScript); }

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "servers/engines/access_dir.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
@@ -45,22 +46,20 @@ std::string ReloadRedis(const Engine& engine, const ServerProbe& probe, const st
 
 absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
   if (serving.secrets_dir.empty()) return absl::OkStatus();
-  const auto pem = ReadServerCertificate(serving.secrets_dir, engine.name);
-  if (!pem.ok()) return pem.status();
+  ASSIGN_OR_RETURN(const auto pem, ReadServerCertificate(serving.secrets_dir, engine.name));
   const AccessDir access(serving.recipe_dir, serving.user);
-  if (access.IsLoaded(*pem)) return absl::OkStatus();
-  const auto token = access.ReadToken();
-  if (!token.ok()) return token.status();
+  if (access.IsLoaded(pem)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto token, access.ReadToken());
   // Until the server confirms, it may have either certificate.
-  if (absl::Status marked = access.MarkLoaded(""); !marked.ok()) return marked;
-  if (absl::Status installed = access.InstallCertificate(*pem); !installed.ok()) return installed;
+  RETURN_IF_ERROR(access.MarkLoaded(""));
+  RETURN_IF_ERROR(access.InstallCertificate(pem));
   const ServerProbe probe(engine, serving);
   std::string failure = "this version cannot reload it";
   if (engine.name == "postgres") failure = ReloadPostgres(probe);
-  if (engine.name == "mariadb") failure = ReloadMariadb(probe, *token, "FLUSH LOCAL SSL");
-  if (engine.name == "mysql") failure = ReloadMariadb(probe, *token, "ALTER INSTANCE RELOAD TLS");
-  if (engine.name == "redis") failure = ReloadRedis(engine, probe, *token);
-  if (failure.empty()) return access.MarkLoaded(*pem);
+  if (engine.name == "mariadb") failure = ReloadMariadb(probe, token, "FLUSH LOCAL SSL");
+  if (engine.name == "mysql") failure = ReloadMariadb(probe, token, "ALTER INSTANCE RELOAD TLS");
+  if (engine.name == "redis") failure = ReloadRedis(engine, probe, token);
+  if (failure.empty()) return access.MarkLoaded(pem);
   return process::Failed(absl::StatusCode::kUnavailable,
                          {absl::StrCat(engine.title, " on volume ", serving.volume,
                                        " did not load its new certificate"),

@@ -18,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
 #include "process/write_file.h"
 
@@ -81,7 +82,7 @@ absl::StatusOr<std::string> SecretStore::Store(const std::string& contents) cons
     if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
       return absl::ErrnoToStatus(errno, absl::StrCat("cannot create ", path.string()));
     }
-    if (absl::Status synced = SyncSecretDirectory(path / ".."); !synced.ok()) return synced;
+    RETURN_IF_ERROR(SyncSecretDirectory(path / ".."));
   }
   std::string id;
   std::error_code error;
@@ -95,10 +96,9 @@ absl::StatusOr<std::string> SecretStore::Store(const std::string& contents) cons
   if (id.empty()) {
     std::random_device device;
     id = absl::StrCat(absl::Hex(device(), absl::kZeroPad8), absl::Hex(device(), absl::kZeroPad8));
-    absl::Status written = process::WriteFileAtomically(own / id, contents, 0600);
-    if (!written.ok()) return written;
+    RETURN_IF_ERROR(process::WriteFileAtomically(own / id, contents, 0600));
   }
-  if (absl::Status synced = SyncSecretDirectory(own); !synced.ok()) return synced;
+  RETURN_IF_ERROR(SyncSecretDirectory(own));
   return id;
 }
 
@@ -112,9 +112,8 @@ absl::StatusOr<std::vector<std::string>> SecretStore::Conceal(
     }
     std::string contents;
     for (const std::string& word : option.words) contents.append(word).push_back('\0');
-    const auto id = Store(contents);
-    if (!id.ok()) return id.status();
-    concealed.push_back(absl::StrCat(kSecretTag, ":", *id, ":", option.name));
+    ASSIGN_OR_RETURN(const auto id, Store(contents));
+    concealed.push_back(absl::StrCat(kSecretTag, ":", id, ":", option.name));
   }
   return concealed;
 }
@@ -156,11 +155,9 @@ absl::StatusOr<std::vector<std::string>> SecretStore::Merge(
                                         std::ranges::count(replaced, reference->name) > 0);
     if (!is_dropped) kept.push_back(word);
   }
-  const auto saved = Reveal(engine, kept);
-  if (!saved.ok()) return saved.status();
-  const auto merged = MergeOptions(engine, *saved, change);
-  if (!merged.ok()) return merged.status();
-  return Conceal(engine, *merged);
+  ASSIGN_OR_RETURN(const auto saved, Reveal(engine, kept));
+  ASSIGN_OR_RETURN(const auto merged, MergeOptions(engine, saved, change));
+  return Conceal(engine, merged);
 }
 
 absl::Status SecretStore::Remove() const {

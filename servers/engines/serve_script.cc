@@ -102,24 +102,21 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
 // Creates the AccessDir, and returns its shell variables.
 absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& serving) {
   if (serving.secrets_dir.empty()) return "access=\n";
-  const auto pem = ReadServerCertificate(serving.secrets_dir, engine.name);
-  if (!pem.ok()) return pem.status();
-  const auto password = ReadServerPassword(serving.secrets_dir);
-  if (!password.ok()) return password.status();
-  const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
-  if (!token.ok()) return token.status();
+  ASSIGN_OR_RETURN(const auto pem, ReadServerCertificate(serving.secrets_dir, engine.name));
+  ASSIGN_OR_RETURN(const auto password, ReadServerPassword(serving.secrets_dir));
+  ASSIGN_OR_RETURN(const auto token, AccessDir(serving.recipe_dir, serving.user).Create(pem));
   BusCredentials bus;
   if (serving.shard.index != 0) {
     ASSIGN_OR_RETURN(const std::string authorities,
                      process::ReadFile(serving.secrets_dir + "/ca.crt"));
-    ASSIGN_OR_RETURN(bus, DeriveBusCredentials(*password, serving.shard.group_id, authorities));
+    ASSIGN_OR_RETURN(bus, DeriveBusCredentials(password, serving.shard.group_id, authorities));
   }
   return absl::StrCat("access=", kAccessPath, "\nbus_identity=", process::Quoted(bus.identity),
                       "\nbus_trust=", process::Quoted(bus.trust),
                       "\nsupervisor=", kSupervisorAccount,
                       "\nauthority=", process::Quoted(serving.secrets_dir + "/ca.crt"),
-                      "\npassword_hash=", process::Quoted(engine.hash_password(*password)),
-                      "\ntoken_hash=", process::Quoted(engine.hash_password(*token)), "\n");
+                      "\npassword_hash=", process::Quoted(engine.hash_password(password)),
+                      "\ntoken_hash=", process::Quoted(engine.hash_password(token)), "\n");
 }
 
 // Returns the shell variable with their file names.
@@ -156,7 +153,7 @@ absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
 
 absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
                                                         const Serving& serving) {
-  if (absl::Status reset = ResetRecipeDirectory(serving.recipe_dir); !reset.ok()) return reset;
+  RETURN_IF_ERROR(ResetRecipeDirectory(serving.recipe_dir));
   std::string options;
   for (const ServerOption& option : ParseOptions(engine, serving.options)) {
     if (!option.refusal.empty()) {
@@ -167,17 +164,16 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
     }
     AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
   }
-  const auto access = PrepareAccess(engine, serving);
-  if (!access.ok()) return access.status();
-  const auto pool =
-      serving.has_pool ? PoolScript(serving.recipe_dir, serving.secrets_dir) : NoPoolScript();
-  if (!pool.ok()) return pool.status();
+  ASSIGN_OR_RETURN(const auto access, PrepareAccess(engine, serving));
+  ASSIGN_OR_RETURN(const auto pool, serving.has_pool
+                                        ? PoolScript(serving.recipe_dir, serving.secrets_dir)
+                                        : NoPoolScript());
   ASSIGN_OR_RETURN(const std::string endpoint, EndpointScript(engine, serving));
   ASSIGN_OR_RETURN(const std::string init_scripts, StoreInitScripts(serving));
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
-  script << ScriptVariables(engine, serving, options) << init_scripts << *access << *pool
-         << endpoint << kUserFilterScript << kLibraryScript << kMaintenanceScript
+  script << ScriptVariables(engine, serving, options) << init_scripts << access << pool << endpoint
+         << kUserFilterScript << kLibraryScript << kMaintenanceScript
          << OptionsAndLoginsScript(engine) << engine.script << "\n"
          << kStepsScript;
   script.close();

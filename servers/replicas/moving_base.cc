@@ -2,6 +2,8 @@
 
 #include <chrono>
 
+#include "process/status_macros.h"
+
 namespace hexad::launcher {
 namespace {
 
@@ -68,13 +70,12 @@ absl::Status MovingBase::Perform(Action action, Replication& replication, Instan
 }
 
 absl::Status MovingBase::Complete(Instant now) {
-  const auto status = call_.get();
-  if (!status.ok()) return status.status();
+  ASSIGN_OR_RETURN(const auto status, call_.get());
   if (calling_ == Action::kMove) {
     mover_->Moved(now);
     check_due_ = {};
-  } else if (status->candidate) {
-    mover_->Held(*status->candidate, now);
+  } else if (status.candidate) {
+    mover_->Held(*status.candidate, now);
   } else {
     return absl::InternalError("the mount held no snapshot");
   }

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "servers/replicas/postgres_session.h"
 #include "servers/replicas/replication.h"
 
@@ -44,9 +45,8 @@ absl::Status DropReplicaSlots(PostgresSession& primary, const std::string& condi
       condition);
   return process::WaitUntil({"the primary to release a replication slot", kReplicationTimeout, ""},
                             [&]() -> absl::StatusOr<bool> {
-                              const auto row = primary.Query(sql, 2);
-                              if (!row.ok()) return row.status();
-                              return (*row)[1] == "0";
+                              ASSIGN_OR_RETURN(const auto row, primary.Query(sql, 2));
+                              return row[1] == "0";
                             });
 }
 
@@ -63,17 +63,17 @@ class PostgresReplication final : public Replication {
       is_checked_ = true;
     }
     if (needs_checkpoint_) {
-      const auto done = primary_.Continue("checkpoint");
-      if (!done.ok()) return done.status();
-      if (!*done) return std::nullopt;
+      ASSIGN_OR_RETURN(const auto done, primary_.Continue("checkpoint"));
+      if (!done) return std::nullopt;
     }
-    const auto digest = primary_.Query(kSettingsDigestSql, 2);
-    if (!digest.ok()) return digest.status();
-    settings_ = *digest;
+    ASSIGN_OR_RETURN(const auto digest, primary_.Query(kSettingsDigestSql, 2));
+    settings_ = digest;
     has_slot_ = true;
-    const auto created = primary_.Query(
-        absl::StrCat("select pg_create_physical_replication_slot('", slot_, "', true)"), 1);
-    if (!created.ok()) return created.status();
+    RETURN_IF_ERROR(
+        primary_
+            .Query(absl::StrCat("select pg_create_physical_replication_slot('", slot_, "', true)"),
+                   1)
+            .status());
     ReplicaSource source{.user = primary_.user(), .password = primary_.password(), .slot = slot_};
     standby_.emplace(
         PrimaryAccess{.port = options_.port, .user = source.user, .password = source.password});
@@ -93,11 +93,10 @@ class PostgresReplication final : public Replication {
     PrimaryState state{.position = {.offset = PostgresNumber((*row)[0])},
                        .streams = (*row)[3] == "t"};
     if ((*row)[1] != settings_loaded_at_) {
-      const auto digest = primary_.Query(kSettingsDigestSql, 2);
-      if (!digest.ok()) return digest.status();
+      ASSIGN_OR_RETURN(const auto digest, primary_.Query(kSettingsDigestSql, 2));
       settings_loaded_at_ = (*row)[1];
-      changed_ = *digest == settings_ ? RunDefect::kNone : RunDefect::kSettingsChanged;
-      if (digest->front() != settings_.front()) changed_ = RunDefect::kAccessChanged;
+      changed_ = digest == settings_ ? RunDefect::kNone : RunDefect::kSettingsChanged;
+      if (digest.front() != settings_.front()) changed_ = RunDefect::kAccessChanged;
     }
     if ((*row)[2] != "t") state.defect = RunDefect::kSlotLost;
     state.defect = std::max(state.defect, changed_);
@@ -128,13 +127,13 @@ class PostgresReplication final : public Replication {
   // A commit would cause the next checkpoint, and that the next move. So there is none if all WAL is
   // flushed already, which is the case on an idle primary.
   absl::StatusOr<LogPosition> Barrier() override {
-    const auto row = primary_.Query(
-        "select case when inserted = pg_current_wal_flush_lsn() then inserted "
-        "else pg_logical_emit_message(true, 'hexad', '') end - '0/0' "
-        "from pg_current_wal_insert_lsn() inserted",
-        1);
-    if (!row.ok()) return row.status();
-    const uint64_t offset = PostgresNumber(row->front());
+    ASSIGN_OR_RETURN(
+        const auto row,
+        primary_.Query("select case when inserted = pg_current_wal_flush_lsn() then inserted "
+                       "else pg_logical_emit_message(true, 'hexad', '') end - '0/0' "
+                       "from pg_current_wal_insert_lsn() inserted",
+                       1));
+    const uint64_t offset = PostgresNumber(row.front());
     if (offset == 0) return absl::InternalError("the primary returned no WAL position");
     return LogPosition{.offset = offset};
   }
@@ -163,7 +162,7 @@ class PostgresReplication final : public Replication {
   }
 
   absl::Status CheckPrimary() {
-    if (absl::Status connected = primary_.Connect(); !connected.ok()) return connected;
+    RETURN_IF_ERROR(primary_.Connect());
     if (primary_.major_version() < kOldestReplicatedPostgres ||
         primary_.major_version() > kNewestReplicatedPostgres) {
       return Refuse(absl::StrCat("replicas need PostgreSQL ", kOldestReplicatedPostgres, " to ",
@@ -171,29 +170,30 @@ class PostgresReplication final : public Replication {
                     "");
     }
     const std::string letters = options_.alone ? "[ab]" : std::string(1, options_.letter);
-    absl::Status dropped = DropReplicaSlots(
-        primary_, absl::StrCat("slot_name ~ '^hexad_replica_", options_.index, "_", letters, "$'"));
-    if (!dropped.ok()) return dropped;
-    const auto row = primary_.Query(
-        "select pg_is_in_recovery(), current_setting('wal_level'), "
-        "current_setting('max_wal_senders'), (select count(*) from pg_stat_replication), "
-        "current_setting('max_replication_slots'), (select count(*) from pg_replication_slots), "
-        "case when not pg_is_in_recovery() then pg_current_wal_lsn() - redo_lsn end "
-        "from pg_control_checkpoint()",
-        7);
-    if (!row.ok()) return row.status();
-    if ((*row)[0] == "t") return Refuse("it is a standby itself", "");
-    if ((*row)[1] == "minimal") {
+    RETURN_IF_ERROR(DropReplicaSlots(primary_, absl::StrCat("slot_name ~ '^hexad_replica_",
+                                                            options_.index, "_", letters, "$'")));
+    ASSIGN_OR_RETURN(
+        const auto row,
+        primary_.Query(
+            "select pg_is_in_recovery(), current_setting('wal_level'), "
+            "current_setting('max_wal_senders'), (select count(*) from pg_stat_replication), "
+            "current_setting('max_replication_slots'), (select count(*) from "
+            "pg_replication_slots), "
+            "case when not pg_is_in_recovery() then pg_current_wal_lsn() - redo_lsn end "
+            "from pg_control_checkpoint()",
+            7));
+    if (row[0] == "t") return Refuse("it is a standby itself", "");
+    if (row[1] == "minimal") {
       return Refuse("its wal_level is minimal", "-c wal_level=replica -c max_wal_senders=10");
     }
     for (const auto& [name, column] :
          {std::pair("max_wal_senders", 2), std::pair("max_replication_slots", 4)}) {
-      const uint64_t limit = PostgresNumber((*row)[column]);
-      if (PostgresNumber((*row)[column + 1]) < limit) continue;
+      const uint64_t limit = PostgresNumber(row[column]);
+      if (PostgresNumber(row[column + 1]) < limit) continue;
       return Refuse(absl::StrCat(name, " is ", limit, ", and none is free"),
                     absl::StrCat("-c ", name, "=", limit + 10));
     }
-    needs_checkpoint_ = PostgresNumber((*row)[6]) > kMaxWalAtStart;
+    needs_checkpoint_ = PostgresNumber(row[6]) > kMaxWalAtStart;
     return PostgresSession(options_.primary, PostgresSession::Kind::kReplication).Connect();
   }
 

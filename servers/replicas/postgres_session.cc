@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -101,7 +102,7 @@ absl::Status PostgresSession::Connect() {
 // The statements are short, and the socket's buffer is empty.
 absl::Status PostgresSession::Send(const std::string& sql) {
   if (is_busy_) Fail(absl::StatusCode::kCancelled).IgnoreError();  // abandons the slow statement
-  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  RETURN_IF_ERROR(Connect());
   if (PQsendQuery(connection_.get(), sql.c_str()) == 0 || PQflush(connection_.get()) != 0) {
     return Fail(absl::StatusCode::kUnavailable);
   }
@@ -135,21 +136,19 @@ absl::StatusOr<std::optional<PostgresSession::Row>> PostgresSession::Receive(
 
 absl::StatusOr<PostgresSession::Row> PostgresSession::Query(const std::string& sql,
                                                             size_t columns) {
-  if (absl::Status sent = Send(sql); !sent.ok()) return sent;
-  auto row = Receive(Clock::now() + timeout_);
-  if (!row.ok()) return row.status();
-  if (!*row) return Fail(absl::StatusCode::kUnavailable, "it does not respond in time");
-  if ((*row)->size() < columns) return Fail(absl::StatusCode::kAborted, "its result is incomplete");
-  return **std::move(row);
+  RETURN_IF_ERROR(Send(sql));
+  ASSIGN_OR_RETURN(auto row, Receive(Clock::now() + timeout_));
+  if (!row) return Fail(absl::StatusCode::kUnavailable, "it does not respond in time");
+  if (row->size() < columns) return Fail(absl::StatusCode::kAborted, "its result is incomplete");
+  return *std::move(row);
 }
 
 absl::StatusOr<bool> PostgresSession::Continue(const std::string& sql) {
   if (!is_busy_) {
-    if (absl::Status sent = Send(sql); !sent.ok()) return sent;
+    RETURN_IF_ERROR(Send(sql));
   }
-  const auto row = Receive(Clock::now());
-  if (!row.ok()) return row.status();
-  return row->has_value();
+  ASSIGN_OR_RETURN(const auto row, Receive(Clock::now()));
+  return row.has_value();
 }
 
 std::string PostgresSession::user() const { return PQuser(connection_.get()); }

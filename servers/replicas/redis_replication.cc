@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "servers/engines/pause_login.h"
 #include "servers/replicas/redis_session.h"
 #include "servers/replicas/replication.h"
@@ -59,9 +60,8 @@ class RedisReplication final : public Replication {
                   .authority = login_.authority}) {}
 
   absl::StatusOr<std::optional<ReplicaSource>> Prepare() override {
-    auto users = ListUsers();
-    if (!users.ok()) return users.status();
-    users_ = *std::move(users);
+    ASSIGN_OR_RETURN(auto users, ListUsers());
+    users_ = std::move(users);
     const Engine& engine = *FindEngine("redis");
     std::string lines = RedisReplicaOptions(options_.server_options);
     // An imported configuration may have more than the default. CONFIG may have been renamed.
@@ -84,31 +84,26 @@ class RedisReplication final : public Replication {
   absl::StatusOr<PrimaryState> AskPrimary() override {
     auto info = primary_.ReadInfo("replication");
     if (!info.ok()) return Explain(info.status());
-    const auto position = RedisPosition(*info);
-    if (!position.ok()) return position.status();
-    history_ = position->history;
-    const auto users = ListUsers();
-    if (!users.ok()) return users.status();
-    return PrimaryState{.position = *position,
-                        .defect = *users == users_ ? RunDefect::kNone : RunDefect::kAccessChanged};
+    ASSIGN_OR_RETURN(const auto position, RedisPosition(*info));
+    history_ = position.history;
+    ASSIGN_OR_RETURN(const auto users, ListUsers());
+    return PrimaryState{.position = position,
+                        .defect = users == users_ ? RunDefect::kNone : RunDefect::kAccessChanged};
   }
 
   absl::StatusOr<StandbyState> AskStandby() override {
-    auto info = standby_.ReadInfo("replication");
-    if (!info.ok()) return info.status();
-    const auto position = RedisPosition(*info);
-    if (!position.ok()) return position.status();
-    const bool is_read_only = (*info)["role"] == "slave" && (*info)["slave_read_only"] == "1";
+    ASSIGN_OR_RETURN(auto info, standby_.ReadInfo("replication"));
+    ASSIGN_OR_RETURN(const auto position, RedisPosition(info));
+    const bool is_read_only = info["role"] == "slave" && info["slave_read_only"] == "1";
     return StandbyState{
-        .is_ready = (*info)["master_sync_in_progress"] == "0" && position->history == history_,
-        .position = *position,
+        .is_ready = info["master_sync_in_progress"] == "0" && position.history == history_,
+        .position = position,
         .defect = is_read_only ? RunDefect::kNone : RunDefect::kPromoted};
   }
 
   absl::StatusOr<LogPosition> Barrier() override {
-    const auto state = AskPrimary();
-    if (!state.ok()) return state.status();
-    return state->position;
+    ASSIGN_OR_RETURN(const auto state, AskPrimary());
+    return state.position;
   }
 
   absl::Status Release() override { return absl::OkStatus(); }

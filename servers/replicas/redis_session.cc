@@ -18,16 +18,15 @@ void RedisSession::Disconnect::operator()(ssl_st* tls) const { SSL_free(tls); }
 
 absl::StatusOr<RedisSession::Lines> RedisSession::Call(const Lines& words) {
   if (context_ == nullptr) {
-    if (absl::Status connected = Connect(); !connected.ok()) return connected;
+    RETURN_IF_ERROR(Connect());
   }
   return Exchange(words);
 }
 
 absl::StatusOr<RedisSession::Info> RedisSession::ReadInfo(const char* section) {
-  const auto text = Call({"INFO", section});
-  if (!text.ok()) return text.status();
+  ASSIGN_OR_RETURN(const auto text, Call({"INFO", section}));
   Info info;
-  for (const auto line : absl::StrSplit(absl::StrJoin(*text, ""), "\r\n")) {
+  for (const auto line : absl::StrSplit(absl::StrJoin(text, ""), "\r\n")) {
     info.insert(std::pair<std::string, std::string>(absl::StrSplit(line, absl::MaxSplits(':', 1))));
   }
   return info;

@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "cli/bench/sweep/phases.h"
+#include "process/status_macros.h"
 
 namespace hexad::sweep {
 namespace {
@@ -48,9 +49,7 @@ absl::Status AddSlice(const Rig& rig, const CellKey& key) {
 absl::Status AddHealthySlices(const Rig& rig, std::initializer_list<uint32_t> depths) {
   for (uint32_t count_at = 1; count_at <= kCopies; ++count_at) {
     for (const uint32_t depth : depths) {
-      if (absl::Status added = AddSlice(rig, {Fault::kNone, depth, count_at}); !added.ok()) {
-        return added;
-      }
+      RETURN_IF_ERROR(AddSlice(rig, {Fault::kNone, depth, count_at}));
     }
   }
   return absl::OkStatus();
@@ -61,25 +60,21 @@ absl::StatusOr<Slice> MeasurePaired(const Rig& rig, Fault fault) {
 }
 
 absl::StatusOr<uint64_t> HealthyP99(const Rig& rig) {
-  if (absl::Status whole = rig.writer.AwaitAllNodes(); !whole.ok()) return whole;
-  const auto slice = MeasurePaired(rig, Fault::kNone);
-  if (!slice.ok()) return slice.status();
-  return slice->run.commit_us.Percentile(kP99);
+  RETURN_IF_ERROR(rig.writer.AwaitAllNodes());
+  ASSIGN_OR_RETURN(const auto slice, MeasurePaired(rig, Fault::kNone));
+  return slice.run.commit_us.Percentile(kP99);
 }
 
 // Adds a slice to each cell of the fault, and returns the p99 at the write quorum.
 absl::StatusOr<uint64_t> SufferOnce(const Rig& rig, Fault fault) {
-  if (absl::Status begun = rig.faults.Begin(fault); !begun.ok()) return begun;
-  const auto paired = MeasurePaired(rig, fault);
-  if (!paired.ok()) return paired.status();
-  rig.result.cells[{fault, kFaultDepth, kWriteQuorum}].Add(*paired);
+  RETURN_IF_ERROR(rig.faults.Begin(fault));
+  ASSIGN_OR_RETURN(const auto paired, MeasurePaired(rig, fault));
+  rig.result.cells[{fault, kFaultDepth, kWriteQuorum}].Add(paired);
   for (const uint32_t count_at : kOtherFaultWs) {
-    if (absl::Status added = AddSlice(rig, {fault, kFaultDepth, count_at}); !added.ok()) {
-      return added;
-    }
+    RETURN_IF_ERROR(AddSlice(rig, {fault, kFaultDepth, count_at}));
   }
-  if (absl::Status ended = rig.faults.End(fault); !ended.ok()) return ended;
-  return paired->run.commit_us.Percentile(kP99);
+  RETURN_IF_ERROR(rig.faults.End(fault));
+  return paired.run.commit_us.Percentile(kP99);
 }
 
 absl::Status WriteBallast(const Rig& rig) {
@@ -95,17 +90,15 @@ absl::Status WriteBallast(const Rig& rig) {
 absl::Status AddRefillSlice(const Rig& rig, const CellKey& key) {
   for (int in_vain = 0;; ++in_vain) {
     if (rig.faults.IsCopying()) {
-      const auto slice = MeasureSlice(rig, key, rig.options.slice());
-      if (!slice.ok()) return slice.status();
+      ASSIGN_OR_RETURN(const auto slice, MeasureSlice(rig, key, rig.options.slice()));
       if (rig.faults.IsCopying()) {
-        rig.result.cells[key].Add(*slice);
+        rig.result.cells[key].Add(slice);
         return absl::OkStatus();
       }
     }
     if (in_vain >= kRefillsInVain) {
-      const auto slowed = rig.faults.SlowRefills();
-      if (!slowed.ok()) return slowed.status();
-      if (!*slowed) return absl::AbortedError("even the slowest refill ends within one slice");
+      ASSIGN_OR_RETURN(const auto slowed, rig.faults.SlowRefills());
+      if (!slowed) return absl::AbortedError("even the slowest refill ends within one slice");
     }
     absl::Status again = rig.faults.End(Fault::kRefill);
     if (again.ok()) again = rig.faults.Begin(Fault::kRefill);
@@ -122,17 +115,14 @@ absl::Status MeasureFaultRounds(const Rig& rig) {
     auto before = HealthyP99(rig);
     if (!before.ok()) return before.status();
     for (const Fault fault : kPairedFaults) {
-      const auto suffering = SufferOnce(rig, fault);
-      if (!suffering.ok()) return suffering.status();
+      ASSIGN_OR_RETURN(const auto suffering, SufferOnce(rig, fault));
       const auto after = HealthyP99(rig);
       if (!after.ok()) return after.status();
-      rig.result.paired[fault].push_back({*before, *suffering, *after});
+      rig.result.paired[fault].push_back({*before, suffering, *after});
       before = after;
       rig.progress(++done, steps);
     }
-    if (absl::Status added = AddHealthySlices(rig, {kShallowDepth, kFaultDepth}); !added.ok()) {
-      return added;
-    }
+    RETURN_IF_ERROR(AddHealthySlices(rig, {kShallowDepth, kFaultDepth}));
     rig.progress(++done, steps);
   }
   return absl::OkStatus();
@@ -140,19 +130,19 @@ absl::Status MeasureFaultRounds(const Rig& rig) {
 
 absl::Status MeasureDeepRounds(const Rig& rig) {
   for (uint32_t round = 0; round < rig.options.rounds; ++round) {
-    if (absl::Status added = AddHealthySlices(rig, {kDeepDepth}); !added.ok()) return added;
+    RETURN_IF_ERROR(AddHealthySlices(rig, {kDeepDepth}));
     rig.progress(round + 1, rig.options.rounds);
   }
   return absl::OkStatus();
 }
 
 absl::Status MeasureRefill(const Rig& rig) {
-  if (absl::Status written = WriteBallast(rig); !written.ok()) return written;
+  RETURN_IF_ERROR(WriteBallast(rig));
   for (uint32_t round = 0; round < rig.options.rounds; ++round) {
     for (uint32_t count_at = kLowestFaultW; count_at <= kCopies; ++count_at) {
       const CellKey key{Fault::kRefill, kFaultDepth, count_at};
       if (!NeedsSlice(rig, key)) continue;
-      if (absl::Status added = AddRefillSlice(rig, key); !added.ok()) return added;
+      RETURN_IF_ERROR(AddRefillSlice(rig, key));
     }
     rig.progress(round + 1, rig.options.rounds);
   }

@@ -9,6 +9,7 @@
 
 #include "cli/bench/sweep/phases.h"
 #include "cli/demo/load_process.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::sweep {
@@ -68,10 +69,10 @@ absl::Status InjectInTurn(const Rig& rig, const Stopwatch& watch) {
 
 // Returns the commits that the writer had reported when it was killed.
 absl::StatusOr<uint64_t> WriteAndCrash(launcher::Launcher& launcher, Duration duration) {
-  auto load = cli::LoadProcess::Start(launcher, launcher.dir().folder() + "/logs/bench.acks");
-  if (!load.ok()) return load.status();
-  const auto window = load->Watch(static_cast<uint64_t>(std::max<int64_t>(duration.millis(), 1)));
-  absl::Status killed = load->Kill();
+  ASSIGN_OR_RETURN(auto load,
+                   cli::LoadProcess::Start(launcher, launcher.dir().folder() + "/logs/bench.acks"));
+  const auto window = load.Watch(static_cast<uint64_t>(std::max<int64_t>(duration.millis(), 1)));
+  absl::Status killed = load.Kill();
   if (!window.ok()) return window.status();
   if (!killed.ok()) return killed;
   return window->acked_in_all;
@@ -80,7 +81,7 @@ absl::StatusOr<uint64_t> WriteAndCrash(launcher::Launcher& launcher, Duration du
 }  // namespace
 
 absl::Status MeasureTimeline(const Rig& rig) {
-  if (absl::Status whole = rig.writer.AwaitAllNodes(); !whole.ok()) return whole;
+  RETURN_IF_ERROR(rig.writer.AwaitAllNodes());
   const Stopwatch watch;
   std::atomic<bool> stop = false;
   std::vector<Timeline::Sample> samples;
@@ -105,9 +106,8 @@ absl::Status MeasureOfferedLoad(const Rig& rig) {
   for (const uint64_t rate : kRates) {
     workload::WriteOptions load = rig.writer.Load(kOpenLoopDepth, rig.options.Share(kRateShare));
     load.rate = rate;
-    const auto slice = rig.writer.Measure(load);
-    if (!slice.ok()) return slice.status();
-    const workload::WriteResult& run = slice->run;
+    ASSIGN_OR_RETURN(const auto slice, rig.writer.Measure(load));
+    const workload::WriteResult& run = slice.run;
     rig.result.load.push_back({run.offered.value_or(workload::OfferedLoad()),
                                run.commit_us.Percentile(kP50), run.commit_us.Percentile(kP99)});
     rig.progress(rig.result.load.size(), kRates.size());
@@ -121,11 +121,9 @@ absl::Status MeasureRecovery(const Rig& rig) {
   for (uint32_t round = 0; round < rounds; ++round) {
     for (const double share : kLogShares) {
       rig.writer.Close();
-      const auto commits = WriteAndCrash(rig.launcher, rig.options.Share(share));
-      if (!commits.ok()) return commits.status();
-      const auto opening = rig.writer.Open();
-      if (!opening.ok()) return opening.status();
-      rig.result.recoveries.push_back({*commits, *opening});
+      ASSIGN_OR_RETURN(const auto commits, WriteAndCrash(rig.launcher, rig.options.Share(share)));
+      ASSIGN_OR_RETURN(const auto opening, rig.writer.Open());
+      rig.result.recoveries.push_back({commits, opening});
       rig.progress(rig.result.recoveries.size(), rounds * kLogShares.size());
     }
   }

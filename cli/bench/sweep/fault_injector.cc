@@ -9,6 +9,7 @@
 #include "control/status/picture.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::sweep {
@@ -40,15 +41,14 @@ launcher::ProcessNames FaultInjector::NodesOfDeadZone() const {
 }
 
 absl::Status FaultInjector::DelayFsyncs(const std::string& node, Duration delay) {
-  auto block = launcher::FaultsOfProcess(launcher_.dir(), node);
-  if (!block.ok()) return block.status();
-  (*block)->sync_delay_us = static_cast<uint64_t>(delay.micros());
+  ASSIGN_OR_RETURN(auto block, launcher::FaultsOfProcess(launcher_.dir(), node));
+  block->sync_delay_us = static_cast<uint64_t>(delay.micros());
   return absl::OkStatus();
 }
 
 absl::Status FaultInjector::SetDistance() {
   for (const launcher::NodeRecord& node : launcher_.record().nodes) {
-    if (absl::Status set = DelayFsyncs(node.id, options_.disk); !set.ok()) return set;
+    RETURN_IF_ERROR(DelayFsyncs(node.id, options_.disk));
   }
   const faults::LinkRule far{.delay_us = static_cast<uint64_t>(options_.distance.micros())};
   faults::LinkRules rules;
@@ -71,7 +71,7 @@ absl::Status FaultInjector::Begin(Fault fault) {
     case Fault::kDeadZone:
       return launcher_.Kill(NodesOfDeadZone());
     case Fault::kRefill:
-      if (absl::Status wiped = launcher_.Wipe({node_}); !wiped.ok()) return wiped;
+      RETURN_IF_ERROR(launcher_.Wipe({node_}));
       return AwaitRefill(Refill::kCopying, node_ + " to begin its refill");
   }
   return absl::OkStatus();
@@ -122,7 +122,7 @@ absl::StatusOr<bool> FaultInjector::SlowRefills() {
   if (FillRate() == 1) return false;
   launcher::ClusterRecord record = launcher_.record();
   record.fill_rate = std::max<uint32_t>(FillRate() / 4, 1);
-  if (absl::Status saved = launcher_.Save(record); !saved.ok()) return saved;
+  RETURN_IF_ERROR(launcher_.Save(record));
   return true;
 }
 

@@ -17,6 +17,7 @@
 #include "launcher/faults.h"
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::sweep {
 namespace {
@@ -30,7 +31,7 @@ absl::Status KillAndWipe(const std::string& folder) {
   cluster.dir().LookForProcesses();
   launcher::ProcessNames names = launcher::AllProcesses(cluster.record());
   names.emplace_back(launcher::kRelay);
-  if (absl::Status killed = cluster.Kill(names); !killed.ok()) return killed;
+  RETURN_IF_ERROR(cluster.Kill(names));
   return cluster.dir().Wipe();
 }
 
@@ -83,9 +84,8 @@ absl::Status OwnCluster::Start(launcher::LauncherOptions options) {
   options.say = [](const std::string&) {};
   launcher::ClusterRequest request;
   request.faults = true;
-  auto started = launcher::BringUp(folder(), request, options);
-  if (!started.ok()) return started.status();
-  launcher_ = std::make_unique<launcher::Launcher>(*std::move(started));
+  ASSIGN_OR_RETURN(auto started, launcher::BringUp(folder(), request, options));
+  launcher_ = std::make_unique<launcher::Launcher>(std::move(started));
   return launcher_->troubles().empty() ? absl::OkStatus() : launcher_->troubles().front();
 }
 

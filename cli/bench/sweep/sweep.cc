@@ -20,6 +20,7 @@
 #include "cli/bench/sweep/sweep_report.h"
 #include "cli/progress.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::sweep {
 namespace {
@@ -123,11 +124,10 @@ absl::Status Publish(const cli::Session& session, const SweepResult& result,
 
 absl::Status RunSweep(const cli::Session& session, const SweepOptions& options,
                       const std::string& html) {
-  if (absl::Status writable = CheckReportCanBeWritten(html); !writable.ok()) return writable;
+  RETURN_IF_ERROR(CheckReportCanBeWritten(html));
   const auto begin = std::chrono::steady_clock::now();
-  const auto made = OwnCluster::Make();
-  if (!made.ok()) return made.status();
-  OwnCluster& cluster = **made;
+  ASSIGN_OR_RETURN(const auto made, OwnCluster::Make());
+  OwnCluster& cluster = *made;
   if (session.progress) std::cerr << "the sweep's own cluster is in " << cluster.folder() << "\n";
   SweepResult result = EmptyResult(session, options);
   result.in_memory = cluster.InMemory();

@@ -6,6 +6,7 @@
 
 #include "launcher/faults.h"
 #include "launcher/volumes.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::sweep {
@@ -31,12 +32,9 @@ void SweepWriter::Close() {
 
 absl::StatusOr<Duration> SweepWriter::Open(uint32_t pace_at_ack) {
   Close();
-  auto cluster = launcher::ConnectToNodes(launcher_.dir(), launcher::kBench);
-  if (!cluster.ok()) return cluster.status();
-  cluster_ = *std::move(cluster);
-  absl::Status made =
-      launcher::EnsureVolume(launcher_, *cluster_, kVolume, {.page_size = kPageBytes});
-  if (!made.ok()) return made;
+  ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher_.dir(), launcher::kBench));
+  cluster_ = std::move(cluster);
+  RETURN_IF_ERROR(launcher::EnsureVolume(launcher_, *cluster_, kVolume, {.page_size = kPageBytes}));
   compute::OpenOptions options;
   options.writer.pace_at_ack = pace_at_ack_ = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
@@ -67,7 +65,7 @@ absl::Status SweepWriter::AwaitCatchUp(const std::function<absl::Status()>& betw
   return process::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
                              launcher_.options().interrupted},
                             [&]() -> absl::StatusOr<bool> {
-                              if (absl::Status done = between_looks(); !done.ok()) return done;
+                              RETURN_IF_ERROR(between_looks());
                               const compute::VolumeStatus status = volume_->Status();
                               const Lsn before = std::exchange(durable, status.vdl);
                               return std::ranges::all_of(
@@ -78,7 +76,7 @@ absl::Status SweepWriter::AwaitCatchUp(const std::function<absl::Status()>& betw
 }
 
 absl::Status SweepWriter::AwaitAllNodes() {
-  if (absl::Status opened = Open().status(); !opened.ok()) return opened;
+  RETURN_IF_ERROR(Open().status());
   return AwaitCatchUp([this] { return WarmUp(); });
 }
 
@@ -89,9 +87,8 @@ absl::Status SweepWriter::AwaitAllNodesBesideALoad() {
 absl::StatusOr<uint64_t> SweepWriter::Fsyncs() const {
   uint64_t fsyncs = 0;
   for (const launcher::NodeRecord& node : launcher_.record().nodes) {
-    auto block = launcher::FaultsOfProcess(launcher_.dir(), node.id);
-    if (!block.ok()) return block.status();
-    fsyncs += (*block)->syncs;
+    ASSIGN_OR_RETURN(auto block, launcher::FaultsOfProcess(launcher_.dir(), node.id));
+    fsyncs += block->syncs;
   }
   return fsyncs;
 }
@@ -103,17 +100,14 @@ absl::StatusOr<workload::WriteResult> SweepWriter::Run(const workload::WriteOpti
 }
 
 absl::StatusOr<Slice> SweepWriter::Attempt(const workload::WriteOptions& load) {
-  if (absl::Status paced = PaceFor(load.count_at); !paced.ok()) return paced;
-  const auto before = Fsyncs();
-  if (!before.ok()) return before.status();
-  auto run = workload::RunWriteWorkload(*volume_, load);
-  if (!run.ok()) return run.status();
+  RETURN_IF_ERROR(PaceFor(load.count_at));
+  ASSIGN_OR_RETURN(const auto before, Fsyncs());
+  ASSIGN_OR_RETURN(auto run, workload::RunWriteWorkload(*volume_, load));
   if (load.interrupted()) return absl::CancelledError("interrupted");
-  if (run->failed > 0) return run->ended;
-  const auto after = Fsyncs();
-  if (!after.ok()) return after.status();
-  commits_ += run->acked;
-  return Slice{*std::move(run), *after - *before};
+  if (run.failed > 0) return run.ended;
+  ASSIGN_OR_RETURN(const auto after, Fsyncs());
+  commits_ += run.acked;
+  return Slice{std::move(run), after - before};
 }
 
 absl::StatusOr<Slice> SweepWriter::Measure(const workload::WriteOptions& load) {

@@ -13,6 +13,7 @@
 #include "cli/console/clock.h"
 #include "cli/console/sessions/statement_text.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -34,14 +35,15 @@ absl::StatusOr<Found> ReadActivity(const SessionSampler::Server& server,
                                    std::optional<SqlReader>& reader) {
   const auto deadline = std::chrono::steady_clock::now() + kActivityTimeout;
   if (!reader.has_value()) {
-    auto connected = SqlReader::Connect(
-        {.address = server.address,
-         .user = server.superuser,
-         .database = "postgres",
-         .options = " -c search_path=pg_catalog -c application_name=hexad-console"},
-        kActivityStatementTimeout, deadline);
-    if (!connected.ok()) return connected.status();
-    reader = *std::move(connected);
+    ASSIGN_OR_RETURN(
+        auto connected,
+        SqlReader::Connect(
+            {.address = server.address,
+             .user = server.superuser,
+             .database = "postgres",
+             .options = " -c search_path=pg_catalog -c application_name=hexad-console"},
+            kActivityStatementTimeout, deadline));
+    reader = std::move(connected);
   }
   auto activity = reader->Ask(kActivityQuery, kMaxBackends, deadline);
   if (!activity.ok()) reader.reset();

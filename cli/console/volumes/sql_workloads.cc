@@ -10,6 +10,7 @@
 #include "launcher/launcher.h"
 #include "launcher/look.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "servers/engines/superuser.h"
 
 namespace hexad::console {
@@ -28,29 +29,30 @@ absl::Status NoWorkload(std::string what) { return process::Refused({std::move(w
 absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDir dir,
                                                              const std::string& volume,
                                                              uint64_t& timeline) {
-  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir.Reload());
   const launcher::Launcher local(std::move(dir), {});
   const control::ClusterPicture cluster =
       launcher::Look(local, {.patience = process::Millis(1'000), .search_processes = false});
-  auto login = WorkloadLogin(cluster, volume);
-  if (!login.ok()) return login.status();
+  ASSIGN_OR_RETURN(auto login, WorkloadLogin(cluster, volume));
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (seen->sql.empty())
-    login->user = launcher::ReadSuperuser(local.dir().server_folder(volume) + "/recipe");
+    login.user = launcher::ReadSuperuser(local.dir().server_folder(volume) + "/recipe");
   if (timeline == 0) timeline = seen->timeline;
   if (timeline != seen->timeline) return NoWorkload("another volume now has the name " + volume);
   const auto deadline = Workload::Clock::now() + kWorkloadConnectTimeout;
   std::vector<Workload::Client> clients;
   for (int i = 1; i <= kWorkloadClients; ++i) {
-    auto connected = SqlReader::Connect(*login, SqlReader::kNoStatementTimeout, deadline);
-    if (!connected.ok()) return connected.status();
-    const auto connection = std::make_shared<SqlReader>(*std::move(connected));
+    ASSIGN_OR_RETURN(auto connected,
+                     SqlReader::Connect(login, SqlReader::kNoStatementTimeout, deadline));
+    const auto connection = std::make_shared<SqlReader>(std::move(connected));
     if (i == 1) {  // also after a reconnect: a backtrack may have removed the table
-      const auto created = connection->Ask(
-          absl::StrCat("create table if not exists ", kWorkloadTable,
-                       "(at timestamptz not null default now(), client integer not null)"),
-          0, deadline);
-      if (!created.ok()) return created.status();
+      RETURN_IF_ERROR(
+          connection
+              ->Ask(
+                  absl::StrCat("create table if not exists ", kWorkloadTable,
+                               "(at timestamptz not null default now(), client integer not null)"),
+                  0, deadline)
+              .status());
     }
     clients.emplace_back([connection, insert = absl::StrCat("insert into ", kWorkloadTable,
                                                             "(client) values (", i, ")")] {

@@ -10,6 +10,7 @@
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::console {
 namespace {
@@ -17,10 +18,10 @@ namespace {
 constexpr size_t kMaxFeeds = 2 * EventHub::kMostPages;
 
 absl::StatusOr<VolumeMark> MarkOf(launcher::ClusterDir dir, const std::string& name) {
-  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir.Reload());
   launcher::Launcher launcher(std::move(dir), {});
   const control::ClusterPicture cluster = launcher::Look(launcher);
-  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
+  RETURN_IF_ERROR(control::CheckVolumesKnown(cluster));
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) {
     return absl::NotFoundError(absl::StrCat("there is no volume ", name));
@@ -58,26 +59,24 @@ VolumeFeeds::VolumeFeeds(const launcher::Launcher& local, Watched watched, RunVe
 
 absl::StatusOr<launcher::Launcher> VolumeFeeds::Reopen() const {
   launcher::ClusterDir dir = dir_;
-  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  RETURN_IF_ERROR(dir.Reload());
   return launcher::Launcher(std::move(dir), options_);
 }
 
 absl::StatusOr<EventHub::PagePtr> VolumeFeeds::Join(std::string volume, int64_t since) {
   if (volume.empty() && watched_.volume.empty() && since == 0) {
-    const auto local = Reopen();
-    if (!local.ok()) return local.status();
-    volume = BusiestVolume(*local);
+    ASSIGN_OR_RETURN(const auto local, Reopen());
+    volume = BusiestVolume(local);
     const absl::MutexLock lock(&mutex_);
     default_volume_ = volume;
   }
-  const auto feed = Find(std::move(volume));
-  if (!feed.ok()) return feed.status();
+  ASSIGN_OR_RETURN(const auto feed, Find(std::move(volume)));
   const absl::MutexLock lock(&mutex_);
   size_t other_pages = 0;
   for (const auto& [name, other] : feeds_) {
-    if (other != *feed) other_pages += other->hub.CountPages();
+    if (other != feed) other_pages += other->hub.CountPages();
   }
-  return (*feed)->hub.Join(since, other_pages);
+  return feed->hub.Join(since, other_pages);
 }
 
 absl::StatusOr<std::shared_ptr<VolumeFeed>> VolumeFeeds::Find(std::string volume) {
@@ -88,7 +87,7 @@ absl::StatusOr<std::shared_ptr<VolumeFeed>> VolumeFeeds::Find(std::string volume
     if (feeds_.contains(volume)) return feeds_.at(volume);
     is_default = volume == default_volume_;
   }
-  if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   // A cluster that is down may have any volume, and the page can start it.
   if (!is_default && absl::IsNotFound(MarkOf(dir_, volume).status())) {
     return process::Failed(

@@ -31,6 +31,7 @@
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/users/allowed_users.h"
 #include "process/log_rotation.h"
+#include "process/status_macros.h"
 #include "process/users/own_filter.h"
 #include "servers/endpoint/sockets.h"
 
@@ -269,12 +270,10 @@ absl::Status RunEndpointProcess(LocalCluster& local) {
   if (!self) return absl::InternalError("cannot read /proc/self");
   if (done = dir.Remember(kEndpoint, self->identity); !done.ok()) return done;
   if (done = process::StartUserFilter(UsersDir(dir.folder())); !done.ok()) return done;
-  const auto forwarder = endpoint::Forwarder::Start();
-  if (!forwarder.ok()) return forwarder.status();
-  const auto listener = endpoint::ListenForLinks(dir.folder());
-  if (!listener.ok()) return listener.status();
+  ASSIGN_OR_RETURN(const auto forwarder, endpoint::Forwarder::Start());
+  ASSIGN_OR_RETURN(const auto listener, endpoint::ListenForLinks(dir.folder()));
   EndpointLog(absl::StrCat("started, pid ", getpid()));
-  return EndpointProcess(local, **forwarder, *listener).Run();
+  return EndpointProcess(local, *forwarder, listener).Run();
 }
 
 }  // namespace hexad::launcher

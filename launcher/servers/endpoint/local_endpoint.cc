@@ -11,6 +11,7 @@
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
+#include "process/status_macros.h"
 
 namespace hexad::launcher {
 namespace {
@@ -153,9 +154,8 @@ void LocalEndpoint::StartJob(Job job) {
   std::packaged_task<absl::StatusOr<PauseOutcome>()> task(
       [job = std::move(job), options,
        folder = local_.dir().folder()]() -> absl::StatusOr<PauseOutcome> {
-        auto dir = ClusterDir::Open(folder);
-        if (!dir.ok()) return dir.status();
-        return job(LocalCluster(*std::move(dir), options));
+        ASSIGN_OR_RETURN(auto dir, ClusterDir::Open(folder));
+        return job(LocalCluster(std::move(dir), options));
       });
   job_ = task.get_future();
   job_thread_ =

@@ -81,12 +81,11 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
   FileLock lock = AwakeLock(dir, volume);
   ASSIGN_OR_RETURN(const bool is_locked, lock.TryAcquire());
   if (!is_locked) return PauseOutcome();
-  const auto server = LoadServer(dir, volume);
-  if (!server.ok()) return server.status();
-  if (server->spec.stopped || server->spec.endpoint.pause_after_ms == 0) return PauseOutcome();
+  ASSIGN_OR_RETURN(const auto server, LoadServer(dir, volume));
+  if (server.spec.stopped || server.spec.endpoint.pause_after_ms == 0) return PauseOutcome();
   if (!IsPaused(dir, volume)) {
     if (pid == 0) return PauseOutcome();
-    const absl::Status objection = CheckLocalServerMayPause(dir, *server, pid);
+    const absl::Status objection = CheckLocalServerMayPause(dir, server, pid);
     if (!objection.ok()) return PauseOutcome{.objection = objection};
   }
   absl::Status done = process::WriteFileAtomically(PauseMarker(dir, volume), "");

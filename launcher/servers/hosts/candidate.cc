@@ -274,20 +274,18 @@ class HostSite final : public servers::ServerSite {
   absl::Status Start(StartPermit permit) override {
     if (!endpoint_.listen_error().ok()) return endpoint_.listen_error();
     // The mount of a killed predecessor locks this file until it has stopped its server.
-    const auto is_free = FileLock(MountFilesOf(options_).epoch).TryAcquire();
-    if (!is_free.ok()) return is_free.status();
-    Warn("predecessor", *is_free ? absl::OkStatus()
-                                 : absl::UnavailableError(
-                                       "waiting for the mount of an earlier hexad serve to exit"));
-    if (!*is_free) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const auto is_free, FileLock(MountFilesOf(options_).epoch).TryAcquire());
+    Warn("predecessor", is_free ? absl::OkStatus()
+                                : absl::UnavailableError(
+                                      "waiting for the mount of an earlier hexad serve to exit"));
+    if (!is_free) return absl::OkStatus();
     const std::optional<absl::Status> allowed = permit();
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     log_.Finish();
     std::string secrets = ReadAllServerSecrets(options_);
-    auto process = SpawnStandby(options_, nodes_, spec_);
-    if (!process.ok()) return process.status();
-    if (spec_.endpoint.exists()) (*process)->ProbeEagerly();
-    run_ = MountRun{*std::move(process), revision_, std::move(secrets)};
+    ASSIGN_OR_RETURN(auto process, SpawnStandby(options_, nodes_, spec_));
+    if (spec_.endpoint.exists()) process->ProbeEagerly();
+    run_ = MountRun{std::move(process), revision_, std::move(secrets)};
     return absl::OkStatus();
   }
 
@@ -405,13 +403,12 @@ absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launc
     options.secrets_dir = clone->secrets_dir();
     options.metrics.clear();  // its manager reports it
   }
-  auto metrics = CandidateMetrics::Start(options.metrics);
-  if (!metrics.ok()) return metrics.status();
+  ASSIGN_OR_RETURN(auto metrics, CandidateMetrics::Start(options.metrics));
   std::unique_ptr<ServicePort> service;
   if (options.forward_port != 0) {
     ASSIGN_OR_RETURN(service, ServicePort::Open(options, host.nodes));
   }
-  HostSite site(options, launcher, host.nodes, **metrics, clone ? &*clone : nullptr, service.get());
+  HostSite site(options, launcher, host.nodes, *metrics, clone ? &*clone : nullptr, service.get());
   return servers::Supervisor(site, options.check, MonotonicMillis).Run([&] {
     return launcher.interrupted() || (clone && clone->is_finished());
   });

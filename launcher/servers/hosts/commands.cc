@@ -91,16 +91,15 @@ absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, S
   const control::Cluster cluster = launcher.cluster();
   before.generation = failed.generation;
   if (before.engine.empty()) before.engine = failed.engine;
-  const auto restored = ServerRegister(cluster, volume).Advance(before);
-  if (!restored.ok()) return restored.status();
-  if (restored->stopped) return control::AwaitNoServer(cluster, volume);
+  ASSIGN_OR_RETURN(const auto restored, ServerRegister(cluster, volume).Advance(before));
+  if (restored.stopped) return control::AwaitNoServer(cluster, volume);
   launcher.options().say(
       "the server failed to start with these settings; restoring the previous ones");
   return control::AwaitServing(cluster, {.volume = volume,
-                                         .generation = restored->generation,
-                                         .engine = restored->engine,
-                                         .endpoint = restored->endpoint,
-                                         .is_clone = restored->clone_id != 0})
+                                         .generation = restored.generation,
+                                         .engine = restored.engine,
+                                         .endpoint = restored.endpoint,
+                                         .is_clone = restored.clone_id != 0})
       .status();
 }
 
@@ -117,17 +116,16 @@ bool BlamesSettings(const control::Cluster& cluster, const SavedServer& server,
 
 absl::StatusOr<RunningServer> AwaitServerOnHosts(Launcher& launcher, const SavedServer& server,
                                                  size_t expected) {
-  const auto engine = EngineOf(server);
-  if (!engine.ok()) return engine.status();
-  const auto candidates =
+  ASSIGN_OR_RETURN(const auto engine, EngineOf(server));
+  ASSIGN_OR_RETURN(
+      const auto candidates,
       control::AwaitServing(launcher.cluster(), {.volume = server.volume,
                                                  .generation = server.spec.generation,
                                                  .candidates = expected,
                                                  .engine = server.spec.engine,
                                                  .endpoint = server.spec.endpoint,
-                                                 .is_clone = server.spec.clone_id != 0});
-  if (!candidates.ok()) return candidates.status();
-  return DescribeServerOnHosts(launcher, server, **engine, *candidates);
+                                                 .is_clone = server.spec.clone_id != 0}));
+  return DescribeServerOnHosts(launcher, server, *engine, candidates);
 }
 
 struct UnclaimedMount {
@@ -139,14 +137,13 @@ struct UnclaimedMount {
 absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::Cluster& cluster,
                                                                  const std::string& volume) {
   constexpr process::Millis kFindMountTimeout{2'000};
-  auto callers = control::ListCallers(cluster, kFindMountTimeout);
-  if (!callers.ok()) return callers.status();
-  const std::vector<Candidate> candidates = control::CandidatesOf(*callers, volume);
+  ASSIGN_OR_RETURN(auto callers, control::ListCallers(cluster, kFindMountTimeout));
+  const std::vector<Candidate> candidates = control::CandidatesOf(callers, volume);
   if (std::ranges::any_of(candidates, &Candidate::is_active)) return std::nullopt;
-  std::erase_if(*callers, [&](const proto::Caller& caller) {
+  std::erase_if(callers, [&](const proto::Caller& caller) {
     return caller.volume != volume || !caller.connected;
   });
-  const auto mounts = control::DescribeMounts(cluster, *callers, kFindMountTimeout);
+  const auto mounts = control::DescribeMounts(cluster, callers, kFindMountTimeout);
   const control::MountReport* writer = control::WritingMount(mounts, volume);
   if (writer == nullptr) return std::nullopt;
   return UnclaimedMount{writer->description->directory(), writer->caller.host};
@@ -154,9 +151,8 @@ absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::
 
 // A paused candidate reports nothing, while its mount keeps renewing the lease.
 absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::string& volume) {
-  const auto found = FindUnclaimedMount(cluster, volume);
-  if (!found.ok()) return found.status();
-  const std::optional<UnclaimedMount>& mount = *found;
+  ASSIGN_OR_RETURN(const auto found, FindUnclaimedMount(cluster, volume));
+  const std::optional<UnclaimedMount>& mount = found;
   if (!mount || mount->directory != kServerFolder) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kUnavailable,
@@ -171,9 +167,8 @@ absl::Status HoldServerOnHosts(const control::Cluster& cluster, SavedServer& ser
   spec.adjusted_in = spec.generation + 1;
   spec.adjusted_from = 0;
   spec.upgrade = {};
-  const auto held = ServerRegister(cluster, server.volume).Advance(spec);
-  if (!held.ok()) return held.status();
-  server.spec = *held;
+  ASSIGN_OR_RETURN(const auto held, ServerRegister(cluster, server.volume).Advance(spec));
+  server.spec = held;
   const absl::Status stopped =
       control::AwaitNoServer(cluster, server.volume, control::kHoldTimeout / 2);
   return absl::IsDeadlineExceeded(stopped) ? absl::OkStatus() : stopped;
@@ -188,19 +183,17 @@ absl::Status ReleaseServerOnHosts(const control::Cluster& cluster, SavedServer& 
 absl::StatusOr<std::vector<Candidate>> AwaitSuccessor(const control::Cluster& cluster,
                                                       SavedServer& server) {
   // The backtrack's epoch, or already the successor's.
-  const auto view = control::VolumeView::Of(cluster, server.volume);
-  if (!view.ok()) return view.status();
-  auto candidates = control::ListCandidates(cluster, server.volume);
-  if (!candidates.ok()) return candidates.status();
+  ASSIGN_OR_RETURN(const auto view, control::VolumeView::Of(cluster, server.volume));
+  ASSIGN_OR_RETURN(auto candidates, control::ListCandidates(cluster, server.volume));
   const auto has_failed = [](const Candidate& one) { return !one.failure.what.empty(); };
-  if (!candidates->empty() && std::ranges::all_of(*candidates, has_failed)) {
-    const auto retried = ServerRegister(cluster, server.volume).Advance(server.spec);
-    if (!retried.ok()) return retried.status();
-    server.spec = *retried;
+  if (!candidates.empty() && std::ranges::all_of(candidates, has_failed)) {
+    ASSIGN_OR_RETURN(const auto retried,
+                     ServerRegister(cluster, server.volume).Advance(server.spec));
+    server.spec = retried;
   }
   return control::AwaitServing(cluster, {.volume = server.volume,
                                          .generation = server.spec.generation,
-                                         .min_epoch = view->state().epoch_number(),
+                                         .min_epoch = view.state().epoch_number(),
                                          .engine = server.spec.engine,
                                          .endpoint = server.spec.endpoint,
                                          .is_clone = server.spec.clone_id != 0});
@@ -213,31 +206,26 @@ absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
   std::vector<SavedServer> wanted;
   for (const HostedServer& hosted : deployment.servers) {
     RETURN_IF_ERROR(ForgetEarlierServer(launcher, hosted.volume).status());
-    const auto known = ReadSpecOrNone(launcher.cluster(), hosted.volume);
-    if (!known.ok()) return known.status();
-    const bool is_new = known->port == 0;
-    if (!is_new && known->stopped) continue;
-    ServerRequest request{.engine = is_new ? hosted.engine : known->engine,
-                          .volume = hosted.volume};
+    ASSIGN_OR_RETURN(const auto known, ReadSpecOrNone(launcher.cluster(), hosted.volume));
+    const bool is_new = known.port == 0;
+    if (!is_new && known.stopped) continue;
+    ServerRequest request{.engine = is_new ? hosted.engine : known.engine, .volume = hosted.volume};
     if (is_new) request.port = hosted.port;
-    const auto change = RegisterServer(launcher, request);
-    if (!change.ok()) return change.status();
-    wanted.push_back({.volume = hosted.volume, .spec = change->after});
+    ASSIGN_OR_RETURN(const auto change, RegisterServer(launcher, request));
+    wanted.push_back({.volume = hosted.volume, .spec = change.after});
   }
   std::vector<RunningServer> servers;
   for (const SavedServer& server : wanted) {
-    auto serving = AwaitServerOnHosts(launcher, server, deployment.hosts.size());
-    if (!serving.ok()) return serving.status();
-    servers.push_back(*std::move(serving));
+    ASSIGN_OR_RETURN(auto serving, AwaitServerOnHosts(launcher, server, deployment.hosts.size()));
+    servers.push_back(std::move(serving));
   }
   return servers;
 }
 
 // Only a server is restarted after it was fenced.
 absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume) {
-  const auto found = FindUnclaimedMount(cluster, volume);
-  if (!found.ok()) return found.status();
-  const std::optional<UnclaimedMount>& mount = *found;
+  ASSIGN_OR_RETURN(const auto found, FindUnclaimedMount(cluster, volume));
+  const std::optional<UnclaimedMount>& mount = found;
   if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kFailedPrecondition,
@@ -260,10 +248,9 @@ absl::Status CheckPathsOnHosts(const ServerRequest& request) {
 }
 
 absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
-  const auto change = RegisterServer(launcher, request);
-  if (!change.ok()) return change.status();
-  const SavedServer wanted{.volume = request.volume, .spec = change->after};
-  auto server = AwaitServerOnHosts(launcher, wanted, change->managers);
+  ASSIGN_OR_RETURN(const auto change, RegisterServer(launcher, request));
+  const SavedServer wanted{.volume = request.volume, .spec = change.after};
+  auto server = AwaitServerOnHosts(launcher, wanted, change.managers);
   if (absl::IsNotFound(server.status()) && !wanted.spec.origin.empty()) {
     const auto pod = launcher.record().deployment.FirstPod();
     return process::Failed(absl::StatusCode::kNotFound,
@@ -273,9 +260,9 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
                                  : process::Command({"init"}) + ", and join each host") +
                                 "; then repeat this command"});
   }
-  if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
+  if (change.has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
     const absl::Status undone =
-        RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
+        RestoreSpecOnHosts(launcher, request.volume, change.before, change.after);
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
   }
   // A replica that fails is no reason to restore the settings. It is retried until it is removed.
@@ -326,29 +313,28 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
 absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,
                                                  const v1::Target& target) {
   const control::Cluster cluster = launcher.cluster();
-  const auto spec = ReadSpecOrNone(cluster, volume);
-  if (!spec.ok()) return spec.status();
-  if (absl::Status unused = CheckNoUserMount(cluster, volume); !unused.ok()) return unused;
-  SavedServer server{.volume = volume, .spec = *spec};
+  ASSIGN_OR_RETURN(const auto spec, ReadSpecOrNone(cluster, volume));
+  RETURN_IF_ERROR(CheckNoUserMount(cluster, volume));
+  SavedServer server{.volume = volume, .spec = spec};
   auto began = std::chrono::steady_clock::now();
-  const bool holds = !spec->stopped && (spec->endpoint.exists() || !spec->upgrade.version.empty());
-  if (!spec->stopped) PauseExpiry(launcher, volume);
+  const bool holds = !spec.stopped && (spec.endpoint.exists() || !spec.upgrade.version.empty());
+  if (!spec.stopped) PauseExpiry(launcher, volume);
   const absl::Status held = holds ? HoldServerOnHosts(cluster, server) : absl::OkStatus();
   const uint64_t hold_us = process::MicrosSince(began);
   const auto answer = held.ok() ? control::Backtrack(cluster, volume, target) : held;
   began = std::chrono::steady_clock::now();
   const absl::Status released =
-      server.spec != *spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
+      server.spec != spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
   // Also after a stop or their removal, which a replica that is cut off has not seen.
   const process::Millis lease(
-      spec->endpoint.replica_port == 0 ? 0 : endpoint::ReplicaLease::WaitAfterChange().millis());
+      spec.endpoint.replica_port == 0 ? 0 : endpoint::ReplicaLease::WaitAfterChange().millis());
   const absl::Cleanup await_leases = [end = std::chrono::steady_clock::now() + lease] {
     std::this_thread::sleep_until(end);
   };
   if (!answer.ok() && !released.ok()) launcher.options().say(std::string(released.message()));
   if (!answer.ok()) return answer.status();
   BacktrackResult result{.volume = *answer};
-  if (spec->stopped) return result;
+  if (spec.stopped) return result;
   const auto candidates = released.ok() ? AwaitSuccessor(cluster, server) : released;
   if (!candidates.ok()) {
     return NoStartAfterBacktrack(server, answer->newest_left(), candidates.status());

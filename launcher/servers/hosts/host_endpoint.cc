@@ -105,9 +105,8 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
   pools_.CloseSurplus(spec);
   has_pool_ = spec.endpoint.pool;
   if (!forwarder_) {
-    auto forwarder = endpoint::Forwarder::Start();
-    if (!forwarder.ok()) return forwarder.status();
-    forwarder_ = *std::move(forwarder);
+    ASSIGN_OR_RETURN(auto forwarder, endpoint::Forwarder::Start());
+    forwarder_ = std::move(forwarder);
   }
   if (!endpoint_) {
     endpoint_.emplace(*forwarder_,

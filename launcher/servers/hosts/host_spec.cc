@@ -62,12 +62,10 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
   auto started = SpecToStart(old, request);
   if (!started.ok()) return started;
   control::ServerSpec spec = *std::move(started);
-  const auto engine = EngineOf({.volume = request.volume, .spec = spec});
-  if (!engine.ok()) return engine.status();
-  auto options = MergeOptions(**engine, old.options, request.options);
-  if (!options.ok()) return options.status();
-  if (absl::Status safe = CheckOptionsArePublic(**engine, *options); !safe.ok()) return safe;
-  spec.options = *std::move(options);
+  ASSIGN_OR_RETURN(const auto engine, EngineOf({.volume = request.volume, .spec = spec}));
+  ASSIGN_OR_RETURN(auto options, MergeOptions(*engine, old.options, request.options));
+  RETURN_IF_ERROR(CheckOptionsArePublic(*engine, options));
+  spec.options = std::move(options);
   const bool is_clone = spec.clone_id != 0;
   const auto others = std::ranges::count_if(all, [&request](const auto& one) {
     return one.first != request.volume && one.second.clone_id != 0 && !one.second.stopped;

@@ -109,9 +109,8 @@ std::string PublicListenHost(const CandidateOptions& options) {
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
                                                             const control::Connections& nodes,
                                                             const control::ServerSpec& spec) {
-  const auto found = EngineOf({.volume = options.volume, .spec = spec});
-  if (!found.ok()) return found.status();
-  const Engine& engine = **found;
+  ASSIGN_OR_RETURN(const auto found, EngineOf({.volume = options.volume, .spec = spec}));
+  const Engine& engine = *found;
   Serving serving = ServingOnHost(options);
   ASSIGN_OR_RETURN(serving.program_dirs, ProgramDirsOnHost(options, engine.name));
   RETURN_IF_ERROR(CheckInstalled(engine, serving.program_dirs));
@@ -127,14 +126,13 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.init_scripts = scripts.All();
   serving.shard = {spec.shard.index, spec.shard.count, spec.shard.group_id, spec.shard.bus_port,
                    options.advertise};
-  if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
+  RETURN_IF_ERROR(PrepareServerDirectories(serving));
   MountFiles files = MountFilesOf(options);
   std::error_code error;
   std::filesystem::create_directories(CandidateMountPoint(options, serving), error);
   if (!error) std::filesystem::remove(files.epoch, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot prepare " + options.state_dir);
-  const auto script = CommandToServe(engine, serving);
-  if (!script.ok()) return script.status();
+  ASSIGN_OR_RETURN(const auto script, CommandToServe(engine, serving));
   std::vector<std::string> command = StandbyMountCommand(options, engine, serving);
   command.insert(command.end(), {"--listen", MountListenAddress(options, spec)});
   if (spec.volume_id != compute::VolumeId())
@@ -143,11 +141,11 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   if (spec.use_reserve) command.emplace_back("--use-reserve");
   CacheOnHost(options, spec).AppendFlagsTo(command);
   command.emplace_back("--");
-  command.insert(command.end(), script->begin(), script->end());
-  auto mount = Spawn({.argv = command, .log_file = files.log, .directory = options.state_dir});
-  if (!mount.ok()) return mount.status();
+  command.insert(command.end(), script.begin(), script.end());
+  ASSIGN_OR_RETURN(auto mount,
+                   Spawn({.argv = command, .log_file = files.log, .directory = options.state_dir}));
   return std::make_unique<ServerProcess>(engine, std::move(serving), std::move(files),
-                                         *std::move(mount));
+                                         std::move(mount));
 }
 
 // CommandToServe removed that file, and the mount writes it before it starts the server.

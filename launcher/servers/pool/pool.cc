@@ -93,7 +93,7 @@ absl::Status CheckPoolInstalled() {
 }
 
 absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
-  if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
+  RETURN_IF_ERROR(CheckPoolInstalled());
   std::error_code error;
   std::filesystem::create_directories(options.directory, error);
   if (!error) {
@@ -196,9 +196,7 @@ absl::StatusOr<bool> Pool::UpdateFiles() {
   if (capacity_.is_scarce()) tuning.idle_timeout = process::Millis(100);
   PoolFiles files = MakePoolFiles(options_, password.value_or(""), tuning);
   if (files == files_) return false;
-  if (absl::Status saved = WritePoolFiles(files, options_.directory + "/config"); !saved.ok()) {
-    return saved;
-  }
+  RETURN_IF_ERROR(WritePoolFiles(files, options_.directory + "/config"));
   files_ = std::move(files);
   return true;
 }
@@ -206,16 +204,14 @@ absl::StatusOr<bool> Pool::UpdateFiles() {
 absl::Status Pool::Launch() {
   tracks_statements_ = CanTrackStatements();
   files_.clear();
-  if (absl::Status written = UpdateFiles().status(); !written.ok()) return written;
-  const auto console = PoolConsole::Listen(options_.directory);
-  if (!console.ok()) return console.status();
+  RETURN_IF_ERROR(UpdateFiles().status());
+  ASSIGN_OR_RETURN(const auto console, PoolConsole::Listen(options_.directory));
   ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(options_.serving));
-  auto process = Spawn({.argv = PoolCommand(options_.serving),
-                        .log_file = options_.log,
-                        .directory = options_.directory + "/config",
-                        .sockets = filter.After({listener_.fd(), console->get()})});
-  if (!process.ok()) return process.status();
-  process_ = *std::move(process);
+  ASSIGN_OR_RETURN(auto process, Spawn({.argv = PoolCommand(options_.serving),
+                                        .log_file = options_.log,
+                                        .directory = options_.directory + "/config",
+                                        .sockets = filter.After({listener_.fd(), console.get()})}));
+  process_ = std::move(process);
   has_short_lifetime_ = false;
   responded_ = used_ = MonotonicMillis();
   return absl::OkStatus();
@@ -244,9 +240,10 @@ absl::Status Pool::Watch(const ProcessIdentity& process) {
   const bool may_stop = responded_ - used_ >= tuning_.idle_timeout;
   mutex_.Unlock();
   if (is_draining != has_short_lifetime_) {
-    const auto set = console_.Run(
-        absl::StrCat("SET server_lifetime = ", is_draining ? 0 : kServerLifetimeSeconds));
-    if (!set.ok()) return set.status();
+    RETURN_IF_ERROR(
+        console_
+            .Run(absl::StrCat("SET server_lifetime = ", is_draining ? 0 : kServerLifetimeSeconds))
+            .status());
     has_short_lifetime_ = is_draining;
   }
   const absl::Status has_room = is_draining ? absl::OkStatus() : CheckCapacity(*pools);
@@ -315,10 +312,9 @@ absl::Status Pool::RejectStuckLogins(const ConsoleRows& pools) {
 }
 
 absl::StatusOr<bool> Pool::IsUnused() {
-  const auto lists = console_.Run("SHOW LISTS");
-  if (!lists.ok()) return lists.status();
+  ASSIGN_OR_RETURN(const auto lists, console_.Run("SHOW LISTS"));
   uint32_t sockets = 0;
-  for (const auto& list : *lists) {
+  for (const auto& list : lists) {
     const std::string name = ConsoleText(list, "list");
     if (name == "used_clients" || name == "used_servers") sockets += ConsoleSum(list, {"items"});
   }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "process/status_macros.h"
+
 namespace hexad::launcher {
 
 void Pools::CloseSurplus(const control::ServerSpec& spec) {
@@ -25,9 +27,8 @@ absl::Status Pools::Open(const control::ServerSpec& spec, const PoolOptions& sha
       options.port = port;
       options.upstream_port = upstream;
       options.directory += name;
-      auto started = Pool::Start(std::move(options));
-      if (!started.ok()) return started.status();
-      pool = *std::move(started);
+      ASSIGN_OR_RETURN(auto started, Pool::Start(std::move(options)));
+      pool = std::move(started);
     }
     pool->Tune(settings.pool_size, settings.pause_after_ms);
     return absl::OkStatus();

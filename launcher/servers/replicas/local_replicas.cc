@@ -19,6 +19,7 @@
 #include "launcher/users/allowed_users.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
+#include "process/status_macros.h"
 #include "process/users/own_filter.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
@@ -111,15 +112,12 @@ class ReplicaLoop {
   }
 
   absl::StatusOr<ReplicaPrimary> Primary() const {
-    const auto engine = EngineOf(server_);
-    if (!engine.ok()) return engine.status();
-    auto access = LocalPrimaryAccess(local_.dir(), server_);
-    if (!access.ok()) return access.status();
-    auto options = SecretStore(local_.dir().secrets_folder(), id_.volume)
-                       .Reveal(**engine, server_.spec.options);
-    if (!options.ok()) return options.status();
+    ASSIGN_OR_RETURN(const auto engine, EngineOf(server_));
+    ASSIGN_OR_RETURN(auto access, LocalPrimaryAccess(local_.dir(), server_));
+    ASSIGN_OR_RETURN(auto options, SecretStore(local_.dir().secrets_folder(), id_.volume)
+                                       .Reveal(*engine, server_.spec.options));
     const process::CacheSettings cache = local_.record().cache.With(server_.spec.cache);
-    return ReplicaPrimary{*engine, *std::move(access), *std::move(options),
+    return ReplicaPrimary{engine, std::move(access), std::move(options),
                           cache.OrInDirectory(local_.dir().folder()), server_.spec.program_dirs};
   }
 
@@ -219,19 +217,17 @@ absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& 
        std::chrono::duration_cast<process::Millis>(ReplicaCore::kStartTimeout),
        process::Command({"status"}), local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
-        const auto server = LoadServer(local.dir(), volume);
-        if (!server.ok()) return server.status();
-        count = server->spec.stopped || IsPaused(local.dir(), volume)
+        ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), volume));
+        count = server.spec.stopped || IsPaused(local.dir(), volume)
                     ? 0
-                    : server->spec.endpoint.replicas;
+                    : server.spec.endpoint.replicas;
         if (count == 0) return true;
-        const auto missing = MissingReplicas(local.dir(), *server, began);
-        if (!missing.ok()) return missing.status();
-        if (!missing->empty() && MonotonicMillis() - said_at >= kReplicaProgressInterval) {
+        ASSIGN_OR_RETURN(const auto missing, MissingReplicas(local.dir(), server, began));
+        if (!missing.empty() && MonotonicMillis() - said_at >= kReplicaProgressInterval) {
           said_at = MonotonicMillis();
-          local.options().say("waiting for replica " + missing->front() + " to catch up");
+          local.options().say("waiting for replica " + missing.front() + " to catch up");
         }
-        return missing->empty();
+        return missing.empty();
       });
   if (!waited.ok()) return waited;
   return count;
@@ -264,14 +260,12 @@ absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& repl
 absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
   FileLock awake = AwakeLock(local.dir(), replica.volume);
   {
-    const auto lock = local.Lock();
-    if (!lock.ok()) return lock.status();
-    const auto server = LoadServer(local.dir(), replica.volume);
-    if (!server.ok()) return server.status();
-    if (server->spec.stopped) {
+    RETURN_IF_ERROR(local.Lock().status());
+    ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), replica.volume));
+    if (server.spec.stopped) {
       return process::Failed(absl::StatusCode::kFailedPrecondition,
                              {"the server of volume " + replica.volume + " is not running", "",
-                              process::Command({server->spec.engine, replica.volume})});
+                              process::Command({server.spec.engine, replica.volume})});
     }
     absl::Status done = WakeServer(local, replica.volume, awake);
     if (done.ok()) done = StopReplicas(local, {replica});

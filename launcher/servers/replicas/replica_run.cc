@@ -14,6 +14,7 @@
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/users/server_filter.h"
 #include "process/sockets.h"
+#include "process/status_macros.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/replicas/moving_base.h"
 
@@ -123,18 +124,16 @@ void ReplicaRun::Fail(absl::Status why) {
 
 // A standby would continue on a backtracked primary's log, and keep the rows that were undone.
 absl::StatusOr<int> ReplicaRun::StartGuard() {
-  auto forwarder = endpoint::Forwarder::Start();
-  if (!forwarder.ok()) return forwarder.status();
-  forwarder_ = *std::move(forwarder);
+  ASSIGN_OR_RETURN(auto forwarder, endpoint::Forwarder::Start());
+  forwarder_ = std::move(forwarder);
   guard_ = std::make_unique<endpoint::Endpoint>(
       *forwarder_,
       endpoint::EndpointOptions{.guard = [base = base_.get()] { return base->ConfirmHistory(); }});
   const PrimaryAccess& primary = primary_.access;
   const bool is_ipv6 = primary.host.find(':') != std::string::npos;
-  absl::Status offered =
+  RETURN_IF_ERROR(
       guard_->Offer({.address = absl::StrCat(is_ipv6 ? "[" + primary.host + "]" : primary.host, ":",
-                                             primary.port)});
-  if (!offered.ok()) return offered;
+                                             primary.port)}));
   return guard_->Listen(endpoint::Route::kWriter, "127.0.0.1:0");
 }
 
@@ -167,26 +166,25 @@ absl::Status ReplicaRun::Start() {
   if (!source.ok() || !*source) return source.status();
   serving_.replica = **std::move(source);
   serving_.replica->host = base_ == nullptr ? primary_.access.host : "127.0.0.1";
-  const auto port = base_ == nullptr ? absl::StatusOr<int>(primary_.access.port) : StartGuard();
-  if (!port.ok()) return port.status();
-  serving_.replica->port = *port;
+  ASSIGN_OR_RETURN(const auto port,
+                   base_ == nullptr ? absl::StatusOr<int>(primary_.access.port) : StartGuard());
+  serving_.replica->port = port;
   absl::Status prepared = RemoveRunDirectory(directory_);
   if (prepared.ok()) prepared = PrepareServerDirectories(serving_);
   if (!prepared.ok()) return prepared;
   std::error_code error;
   std::filesystem::create_directory(directory_ + "/files", error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + directory_ + "/files");
-  const auto recipe = CommandToServe(*primary_.engine, serving_);
-  if (!recipe.ok()) return recipe.status();
+  ASSIGN_OR_RETURN(const auto recipe, CommandToServe(*primary_.engine, serving_));
   std::vector<std::string> command = {"/usr/bin/setpriv", "--pdeathsig", "KILL"};
   if (base_ != nullptr) std::ranges::move(OverlayCommand(), std::back_inserter(command));
-  command.insert(command.end(), recipe->begin(), recipe->end());
-  const auto filter = ServerFilter::Prepare(serving_);
-  if (!filter.ok()) return filter.status();
-  auto process = Spawn(
-      {.argv = command, .log_file = place_.log_file, .directory = "/", .sockets = filter->After()});
-  if (!process.ok()) return process.status();
-  process_ = *std::move(process);
+  command.insert(command.end(), recipe.begin(), recipe.end());
+  ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(serving_));
+  ASSIGN_OR_RETURN(auto process, Spawn({.argv = command,
+                                        .log_file = place_.log_file,
+                                        .directory = "/",
+                                        .sockets = filter.After()}));
+  process_ = std::move(process);
   spawned_at_ = ReplicaClock();
   return absl::OkStatus();
 }

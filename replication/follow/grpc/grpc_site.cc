@@ -9,6 +9,7 @@
 #include "compute/host/cluster_client.h"
 #include "compute/io/clocks.h"
 #include "compute/io/storage_links.h"
+#include "process/status_macros.h"
 
 namespace hexad::follow {
 namespace {
@@ -123,9 +124,8 @@ class GrpcSite final : public Site {
 
 absl::StatusOr<std::unique_ptr<Site>> ConnectSite(const topology::Topology& topology,
                                                   Duration timeout, std::stop_token stop) {
-  auto nodes = compute::ConnectNodes(topology, timeout);
-  if (!nodes.ok()) return nodes.status();
-  return std::make_unique<GrpcSite>(*std::move(nodes), std::move(stop));
+  ASSIGN_OR_RETURN(auto nodes, compute::ConnectNodes(topology, timeout));
+  return std::make_unique<GrpcSite>(std::move(nodes), std::move(stop));
 }
 
 }  // namespace hexad::follow
