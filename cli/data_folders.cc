@@ -48,7 +48,7 @@ std::string WhyRefused(const launcher::Launcher& launcher, const std::string& no
 }
 
 ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
-                              const control::ClusterPicture& cluster, Findings& findings) {
+                              const control::ClusterStatus& cluster, Findings& findings) {
   ProcessNames refused;
   for (const control::NodePicture& node : cluster.nodes) {
     if (node.state != control::NodeState::kDown) continue;

@@ -17,7 +17,7 @@ std::string WhyRefused(const launcher::Launcher& launcher, const std::string& no
 
 // Adds a finding for each node that is down and refuses its folder. Returns these nodes.
 launcher::ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
-                                        const control::ClusterPicture& cluster, Findings& findings);
+                                        const control::ClusterStatus& cluster, Findings& findings);
 
 // Reads the folders of these nodes to their end ("all": of those that refuse theirs), and gives back
 // those that are whole. Fails if one is not.

@@ -35,14 +35,14 @@ using launcher::ProcessState;
 constexpr rlim_t kWantedDescriptors = 4096;
 constexpr uint64_t kWantedDiskBytes = 1'000'000'000;
 
-Finding Problem(std::string what, std::string why, std::string next) {
+Finding ProblemFinding(std::string what, std::string why, std::string next) {
   return {Severity::kProblem, std::move(what), std::move(why), std::move(next)};
 }
 
 Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture& node) {
   const std::string folder = launcher.dir().data_folder(node.id);
   if (node.other_cluster != 0) {
-    return Problem(
+    return ProblemFinding(
         node.id + " is amnesiac: its disk belongs to another cluster",
         absl::StrCat(folder, " belongs to cluster ",
                      absl::Hex(node.other_cluster, absl::kZeroPad16),
@@ -50,7 +50,7 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture
         absl::StrCat("move that directory away if you need it, then: ",
                      process::Command({"wipe", node.id})));
   }
-  return Problem(
+  return ProblemFinding(
       node.id + " is amnesiac",
       absl::StrCat(folder,
                    " was deleted or replaced, and the empty disk has not joined the cluster; it "
@@ -63,17 +63,17 @@ Finding FindingOf(const WaitText& wait) {
   const control::RepairWait& first = wait.first;
   switch (first.what) {
     case For::kDisk:
-      return Problem(
+      return ProblemFinding(
           wait.what, first.why,
           absl::StrCat(process::Command({"up"}), ", or ", process::Command({"wipe", first.node}),
                        ", or ", process::Command({"node", "add", "--help"})));
     case For::kQuorum:
-      return Problem(
+      return ProblemFinding(
           wait.what, first.why,
           absl::StrCat("bring nodes back: ", process::Command({"up"}),
                        "; if they are permanently lost: ", process::Command({"recover"})));
     case For::kRecover:
-      return Problem(wait.what, first.why, process::Command({"recover"}));
+      return ProblemFinding(wait.what, first.why, process::Command({"recover"}));
     case For::kOther:
       break;
   }
@@ -83,7 +83,7 @@ Finding FindingOf(const WaitText& wait) {
 void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
   const std::string watch = process::Command({"status", "--watch"});
   if (node.filling && !node.filling->trouble.empty()) {
-    findings.push_back(Problem(
+    findings.push_back(ProblemFinding(
         absl::StrCat("the rebuild of ", node.id, " is stalled at ", node.filling->percent, " %"),
         node.filling->trouble, process::Command({"logs", node.id})));
   } else if (node.filling) {
@@ -123,27 +123,27 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
   if (node.ended_by_itself &&
       absl::StrContains(launcher.LastLogLines(node.id, 2), kLostSyncedWritesCode)) {
     findings.push_back(
-        Problem(node.id + " exited unexpectedly: its store has failed permanently",
-                "its log ends with: " + launcher.LastLogLines(node.id, 2),
-                process::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
+        ProblemFinding(node.id + " exited unexpectedly: its store has failed permanently",
+                       "its log ends with: " + launcher.LastLogLines(node.id, 2),
+                       process::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
     return;
   }
   switch (node.state) {
     case NodeState::kUp:
       if (!node.disk_full) return;
-      findings.push_back(Problem(
+      findings.push_back(ProblemFinding(
           node.id + " cannot write: its disk is full or rejects writes",
           "it serves reads, and needs a quarter of its reserve free to write; its log ends with: " +
               launcher.LastLogLines(node.id, 1),
           "free space or fix the disk; the node resumes automatically"));
       return;
     case NodeState::kDown:
-      findings.push_back(
-          Problem(absl::StrCat(node.id, node.ended_by_itself ? " exited unexpectedly" : " is down"),
-                  node.ended_by_itself ? "its log ends with: " + launcher.LastLogLines(node.id, 2)
-                                       : "it was killed or stopped",
-                  absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
-                               process::Command({"restart", node.id}))));
+      findings.push_back(ProblemFinding(
+          absl::StrCat(node.id, node.ended_by_itself ? " exited unexpectedly" : " is down"),
+          node.ended_by_itself ? "its log ends with: " + launcher.LastLogLines(node.id, 2)
+                               : "it was killed or stopped",
+          absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
+                       process::Command({"restart", node.id}))));
       if (node.pgs == 0 && node.seat.empty()) {
         absl::StrAppend(&findings.back().next, "; if it is no longer needed: ",
                         process::Command({"node", "remove", node.id}));
@@ -151,13 +151,14 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
       return;
     case NodeState::kPaused:
       findings.push_back(
-          Problem(node.id + " is paused", "SIGSTOP", process::Command({"resume", node.id})));
+          ProblemFinding(node.id + " is paused", "SIGSTOP", process::Command({"resume", node.id})));
       return;
     case NodeState::kSilent:
-      findings.push_back(Problem(absl::StrCat(node.id, " (pid ", node.pid, ") does not respond"),
-                                 "its process is running, but a status request timed out",
-                                 absl::StrCat(process::Command({"logs", node.id}), "; ",
-                                              process::Command({"restart", node.id}))));
+      findings.push_back(
+          ProblemFinding(absl::StrCat(node.id, " (pid ", node.pid, ") does not respond"),
+                         "its process is running, but a status request timed out",
+                         absl::StrCat(process::Command({"logs", node.id}), "; ",
+                                      process::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
       if (!node.rollback) findings.push_back(AmnesiaOf(launcher, node));
@@ -186,9 +187,9 @@ void CheckPrograms(const launcher::Launcher& launcher, Findings& findings) {
   for (const char* program : {"hexad-storage-node", "hexad-compute"}) {
     const std::string path = absl::StrCat(launcher.options().bin_dir, "/", program);
     if (access(path.c_str(), X_OK) == 0) continue;
-    findings.push_back(Problem(absl::StrCat(path, " is missing"),
-                               "all Hexad programs must be in the same directory",
-                               "build Hexad (cluster-scripts/build), or install it again"));
+    findings.push_back(ProblemFinding(absl::StrCat(path, " is missing"),
+                                      "all Hexad programs must be in the same directory",
+                                      "build Hexad (cluster-scripts/build), or install it again"));
   }
 }
 
@@ -212,7 +213,7 @@ void CheckLimits(const launcher::Launcher& launcher, Findings& findings) {
   }
 }
 
-void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
+void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterStatus& cluster,
                     Findings& findings) {
   const launcher::ProcessNames refusing = CheckDataFolders(launcher, cluster, findings);
   const size_t down =
@@ -227,31 +228,32 @@ void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPi
     if (std::ranges::find(refusing, node.id) == refusing.end()) CheckNode(launcher, node, findings);
   }
   if (cluster.compute == ProcessState::kDown) {
-    findings.push_back(Problem("compute is down",
-                               "volume " + launcher.record().volume + " has no writer",
-                               process::Command({"restart", "compute"})));
+    findings.push_back(ProblemFinding("compute is down",
+                                      "volume " + launcher.record().volume + " has no writer",
+                                      process::Command({"restart", "compute"})));
   }
   if (cluster.compute == ProcessState::kPaused) {
-    findings.push_back(Problem(cluster.writer + " is paused", "SIGSTOP",
-                               process::Command({"resume", cluster.writer})));
+    findings.push_back(ProblemFinding(cluster.writer + " is paused", "SIGSTOP",
+                                      process::Command({"resume", cluster.writer})));
   }
   for (const control::ComputePicture& compute : cluster.computes) {
     const std::string& id = compute.record.id;
     if (id == cluster.writer || compute.role == "writer" || compute.role == "standby") continue;
-    findings.push_back(
-        Problem(absl::StrCat(id, " is ", compute.role), "it cannot take over from a lost writer",
-                process::Command({compute.role == "paused" ? "resume" : "restart", id})));
+    findings.push_back(ProblemFinding(
+        absl::StrCat(id, " is ", compute.role), "it cannot take over from a lost writer",
+        process::Command({compute.role == "paused" ? "resume" : "restart", id})));
   }
 }
 
-void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
+void CheckFaults(const launcher::Launcher& launcher, const control::ClusterStatus& cluster,
                  Findings& findings) {
   const size_t down =
       std::ranges::count(cluster.nodes, NodeState::kDown, &control::NodePicture::state);
   if (launcher.record().faults && down < cluster.nodes.size() &&
       launcher.StateOf(launcher::kRelay) == ProcessState::kDown) {
-    findings.push_back(Problem("the relay of this test cluster is down",
-                               "its processes cannot reach each other", process::Command({"up"})));
+    findings.push_back(ProblemFinding("the relay of this test cluster is down",
+                                      "its processes cannot reach each other",
+                                      process::Command({"up"})));
   }
   for (const std::string& fault : launcher::InWords(cluster.faults)) {
     findings.push_back(
@@ -263,13 +265,13 @@ void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
   for (const launcher::FolderProcess& stray : launcher.dir().Strays()) {
     if (stray.name.starts_with(launcher::kSupervisorPrefix)) continue;  // see CheckServers
     if (const auto failed = launcher::FailedMountOf(stray.identity)) {
-      findings.push_back(Problem(
+      findings.push_back(ProblemFinding(
           absl::StrCat("the mount of ", failed->volume, " at ", failed->folder, " has failed"),
           failed->reason, process::Command({"umount", failed->folder})));
       continue;
     }
     const pid_t pid = stray.identity.pid;
-    findings.push_back(Problem(
+    findings.push_back(ProblemFinding(
         absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),
         "it was not started by hexad",
         absl::StrCat("kill ", pid, ", or stop it with the cluster: ", process::Command({"down"}))));
@@ -281,7 +283,7 @@ void CheckPorts(const launcher::Launcher& launcher, Findings& findings) {
     if (process == launcher::kBench) continue;  // it looks for itself
     if (auto taken = launcher.TakenPortOf(process)) {
       findings.push_back(
-          Problem(std::move(taken->what), std::move(taken->why), std::move(taken->next)));
+          ProblemFinding(std::move(taken->what), std::move(taken->why), std::move(taken->next)));
     }
   }
 }
@@ -295,8 +297,7 @@ void CheckRefusedUsers(const launcher::Launcher& launcher, Findings& findings) {
 }
 
 // What brings a write quorum back. To start what runs already would change nothing.
-std::string WayToAQuorum(const control::VolumeSlack& slack,
-                         const control::ClusterPicture& cluster) {
+std::string WayToAQuorum(const control::VolumeSlack& slack, const control::ClusterStatus& cluster) {
   if (std::ranges::count(cluster.waits, control::RepairWait::For::kRecover,
                          &control::RepairWait::what) > 0) {
     return process::Command({"recover"});
@@ -312,7 +313,7 @@ std::string WayToAQuorum(const control::VolumeSlack& slack,
              : "fix the node problems above; writes resume automatically";
 }
 
-void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckRepairs(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::NodePicture& node : cluster.nodes) CheckRepairOf(node, findings);
   for (const WaitText& wait : WaitsInWords(cluster)) findings.push_back(FindingOf(wait));
   for (const control::NodePicture& node : cluster.nodes) {
@@ -325,19 +326,19 @@ void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
-void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckVolumes(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::VolumeSlack slack = control::SlackOf(volume, cluster);
     if (!slack.can_write && !volume.vanished) {
       const std::string full =
           slack.full == 0 ? "" : absl::StrCat(", ", slack.full, " of them with a full disk");
-      findings.push_back(
-          Problem(absl::StrCat("volume ", volume.name, " cannot write"),
-                  absl::StrCat(slack.up, " of ", slack.of,
-                               slack.quorum_responds ? " copies are healthy" : " copies are up",
-                               full, ", and ", slack.write_need, " must acknowledge a write",
-                               slack.can_read ? "" : "; too few even to read"),
-                  WayToAQuorum(slack, cluster)));
+      findings.push_back(ProblemFinding(
+          absl::StrCat("volume ", volume.name, " cannot write"),
+          absl::StrCat(slack.up, " of ", slack.of,
+                       slack.quorum_responds ? " copies are healthy" : " copies are up", full,
+                       ", and ", slack.write_need, " must acknowledge a write",
+                       slack.can_read ? "" : "; too few even to read"),
+          WayToAQuorum(slack, cluster)));
     }
     if (volume.role == NameOf(quorum::VolumeRole::kRestoring)) {
       findings.push_back(
@@ -348,18 +349,18 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
     if (volume.mode == "fenced" || volume.mode == "read-only") {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
       // are back, and a restart would only lose what it has in memory.
-      findings.push_back(
-          Problem(absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
-                  volume.reason,
-                  volume.mode == "fenced"
-                      ? process::Command({"restart", cluster.writer})
-                      : "writes resume automatically once a write quorum is available"));
+      findings.push_back(ProblemFinding(
+          absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
+          volume.reason,
+          volume.mode == "fenced"
+              ? process::Command({"restart", cluster.writer})
+              : "writes resume automatically once a write quorum is available"));
     }
   }
 }
 
-control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher) {
-  control::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
+control::ClusterStatus LookForDoctor(const launcher::Launcher& launcher) {
+  control::ClusterStatus cluster = launcher::LookUntil(launcher, [](const auto& seen) {
     return std::ranges::all_of(seen.unhealthy, [](const control::UnhealthyCopy& copy) {
       return copy.IsHealing() || copy.state == control::CopyState::kFull ||
              copy.state == control::CopyState::kDamaged;
@@ -375,16 +376,16 @@ void CheckJobs(const control::JobsPicture& jobs, Findings& findings) {
   }
   for (const control::JobStatus& job : jobs.all) {
     const JobText text = DescribeJob(job, jobs);
-    for (const process::Story& problem : text.problems) {
-      findings.push_back(Problem(problem.what, problem.why, problem.next));
+    for (const process::Problem& problem : text.problems) {
+      findings.push_back(ProblemFinding(problem.what, problem.why, problem.next));
     }
-    for (const process::Story& note : text.notes) {
+    for (const process::Problem& note : text.notes) {
       findings.push_back({Severity::kNote, note.what, note.why, note.next});
     }
   }
 }
 
-void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckStorage(const control::ClusterStatus& cluster, Findings& findings) {
   CheckHealth(cluster, findings);
   if (cluster.UpNodes().empty()) return;
   CheckRepairs(cluster, findings);
@@ -396,8 +397,8 @@ void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
 Findings Examine(launcher::Launcher& launcher) {
   if (const absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) {
     // Every other finding would follow from it, and advise a command that is refused.
-    const process::Story story = process::StoryOf(idle);
-    return {Problem(story.what, story.why, story.next)};
+    const process::Problem story = process::ProblemOf(idle);
+    return {ProblemFinding(story.what, story.why, story.next)};
   }
   Findings findings;
   if (access(launcher.dir().rebuilding_file().c_str(), F_OK) == 0) {
@@ -406,7 +407,7 @@ Findings Examine(launcher::Launcher& launcher) {
          "it is still rebuilding volumes, or was interrupted; the cluster can be used",
          process::Command({"recover"})});
   }
-  const control::ClusterPicture cluster = LookForDoctor(launcher);
+  const control::ClusterStatus cluster = LookForDoctor(launcher);
   CheckPrograms(launcher, findings);
   CheckLimits(launcher, findings);
   CheckProcesses(launcher, cluster, findings);

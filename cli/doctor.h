@@ -23,21 +23,21 @@ using Findings = std::vector<Finding>;
 
 void CheckPrograms(const launcher::Launcher& launcher, Findings& findings);
 void CheckLimits(const launcher::Launcher& launcher, Findings& findings);
-void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
+void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterStatus& cluster,
                     Findings& findings);
 void CheckStrays(const launcher::Launcher& launcher, Findings& findings);
 void CheckPorts(const launcher::Launcher& launcher, Findings& findings);
 // Unhealthy copies, restored or deleted directories, votes, and timelines without a name.
-void CheckHealth(const control::ClusterPicture& cluster, Findings& findings);
+void CheckHealth(const control::ClusterStatus& cluster, Findings& findings);
 // Fills, PGs that wait, silent nodes, people's orders, and slow nodes.
-void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings);
-void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings);
-void CheckServers(const control::ClusterPicture& cluster, Findings& findings);
+void CheckRepairs(const control::ClusterStatus& cluster, Findings& findings);
+void CheckVolumes(const control::ClusterStatus& cluster, Findings& findings);
+void CheckServers(const control::ClusterStatus& cluster, Findings& findings);
 
 // The last four, which hold for a cluster on hosts too.
-void CheckStorage(const control::ClusterPicture& cluster, Findings& findings);
+void CheckStorage(const control::ClusterStatus& cluster, Findings& findings);
 // Gives copies that are catching up a moment.
-control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher);
+control::ClusterStatus LookForDoctor(const launcher::Launcher& launcher);
 
 // Everything above, in that order.
 Findings Examine(launcher::Launcher& launcher);

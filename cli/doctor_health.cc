@@ -36,7 +36,7 @@ std::string RestoreOrRecover() {
 
 // Otherwise another copy may have what is damaged in this one.
 bool IsDamagedEverywhere(const control::UnhealthyCopy& copy,
-                         const control::ClusterPicture& cluster) {
+                         const control::ClusterStatus& cluster) {
   const auto is_damaged = [&](const auto& member) {
     const auto fault = member.faults.find(TimelineId(copy.timeline));
     return fault != member.faults.end() && fault->second.state == control::CopyState::kDamaged;
@@ -47,7 +47,7 @@ bool IsDamagedEverywhere(const control::UnhealthyCopy& copy,
 }
 
 Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
-                      const control::ClusterPicture& cluster) {
+                      const control::ClusterStatus& cluster) {
   const bool one = volumes.size() == 1;
   Finding finding{copy.IsHealing() ? Severity::kNote : Severity::kProblem,
                   absl::StrCat(copy.node, one ? "'s copy of " : "'s copies of ", FirstFew(volumes),
@@ -92,7 +92,7 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
 }
 
 // One finding per node and state. A full disk is reported with its node.
-void CheckCopies(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckCopies(const control::ClusterStatus& cluster, Findings& findings) {
   struct Group {
     const control::UnhealthyCopy* example = nullptr;
     std::vector<std::string> volumes;
@@ -158,7 +158,7 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
   }
 }
 
-void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckNames(const control::ClusterStatus& cluster, Findings& findings) {
   if (!cluster.health.vanished.empty()) {
     findings.push_back(
         {Severity::kProblem,
@@ -191,7 +191,7 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
 }
 
 // Deletions are log too, so they cannot free a node that the writer has left behind.
-void CheckFullMinority(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckFullMinority(const control::ClusterStatus& cluster, Findings& findings) {
   if (!std::ranges::all_of(cluster.volumes, [&](const control::VolumePicture& volume) {
         return control::SlackOf(volume, cluster).can_write;
       })) {
@@ -208,7 +208,7 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
   }
 }
 
-void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckDiskSpace(const control::ClusterStatus& cluster, Findings& findings) {
   std::vector<std::string> low;
   for (const control::NodePicture& node : cluster.nodes) {
     if (!node.disk_full && node.space.headroom().until_low == 0) low.push_back(node.id);
@@ -249,7 +249,7 @@ void CheckCacheFile(const control::VolumePicture& volume, Findings& findings) {
 
 }  // namespace
 
-void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckHealth(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
   CheckDiskSpace(cluster, findings);
   CheckFullMinority(cluster, findings);
@@ -263,20 +263,20 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
-void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckServers(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
-    for (const process::Story& problem : volume.server_status.problems) {
+    for (const process::Problem& problem : volume.server_status.problems) {
       findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
     }
-    for (const process::Story& problem : ReplicaProblems(volume)) {
+    for (const process::Problem& problem : ReplicaProblems(volume)) {
       findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
     }
-    for (const process::Story& note : volume.server_status.notes) {
+    for (const process::Problem& note : volume.server_status.notes) {
       findings.push_back({Severity::kNote, note.what, note.why, note.next});
     }
     CheckCacheFile(volume, findings);
   }
-  for (const process::Story& problem : cluster.dynamodb_problems) {
+  for (const process::Problem& problem : cluster.dynamodb_problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
 }

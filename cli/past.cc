@@ -144,7 +144,7 @@ absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
   return absl::OkStatus();
 }
 
-void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) {
+void FindOldest(launcher::Launcher& launcher, control::ClusterStatus& cluster) {
   // Opening each of a thousand closed volumes would take too long; `volume show` asks for one.
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   for (control::VolumePicture& volume : cluster.volumes) {
@@ -162,7 +162,7 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
   }
 }
 
-void FindRoles(const launcher::Launcher& launcher, control::ClusterPicture& cluster) {
+void FindRoles(const launcher::Launcher& launcher, control::ClusterStatus& cluster) {
   std::vector<control::VolumePicture*> unknown;
   for (control::VolumePicture& volume : cluster.volumes) {
     // An idle writer notices its demotion only after a moment.

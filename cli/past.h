@@ -53,10 +53,10 @@ absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t l
 
 // Fills in what the picture cannot tell: each volume's first commit that it can go back to, with
 // its time. For people: a volume that cannot be looked at for the moment stays without.
-void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster);
+void FindOldest(launcher::Launcher& launcher, control::ClusterStatus& cluster);
 
 // Fills in each volume's role, unless its nodes do not respond or there are very many volumes.
-void FindRoles(const launcher::Launcher& launcher, control::ClusterPicture& cluster);
+void FindRoles(const launcher::Launcher& launcher, control::ClusterStatus& cluster);
 
 // Now, in microseconds since 1970, by this machine's clock.
 int64_t NowMicros();

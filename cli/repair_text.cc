@@ -43,7 +43,7 @@ std::string FillText(const control::NodePicture& node) {
   return text;
 }
 
-std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster) {
+std::vector<WaitText> WaitsInWords(const control::ClusterStatus& cluster) {
   std::vector<WaitText> texts;
   for (const control::RepairWait& wait : cluster.waits) {
     const auto alike = [&wait](const control::RepairWait& other) {
@@ -59,7 +59,7 @@ std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster) {
   return texts;
 }
 
-std::string RepairText(const control::ClusterPicture& cluster) {
+std::string RepairText(const control::ClusterStatus& cluster) {
   std::vector<std::string> sentences;
   for (const control::NodePicture& node : cluster.nodes) {
     if (node.filling) sentences.push_back(FillText(node) + ".");
@@ -90,7 +90,7 @@ std::string RepairText(const control::ClusterPicture& cluster) {
   return absl::StrJoin(sentences, " ");
 }
 
-std::string SpreadingText(const control::ClusterPicture& cluster) {
+std::string SpreadingText(const control::ClusterStatus& cluster) {
   using State = compute::SpreadStatus::State;
   const compute::SpreadStatus spread = cluster.spread.value_or(compute::SpreadStatus());
   if (spread.state == State::kOff && !cluster.lopsided) return "";

@@ -20,14 +20,14 @@ struct WaitText {
   control::RepairWait first;
   std::string what;  // "PG main/3 waits for a disk", "12 PGs wait for a disk"
 };
-std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster);
+std::vector<WaitText> WaitsInWords(const control::ClusterStatus& cluster);
 
 // A sentence for each disk that is filled, each reason to wait and each silent node; empty if no
 // repair is under way or ahead.
-std::string RepairText(const control::ClusterPicture& cluster);
+std::string RepairText(const control::ClusterStatus& cluster);
 
 // Empty unless spreading was ordered, or is worth starting.
-std::string SpreadingText(const control::ClusterPicture& cluster);
+std::string SpreadingText(const control::ClusterStatus& cluster);
 
 // "n3 has a slow disk", and "a synced write takes 52 ms, on its peers 0.9 ms".
 struct SlowText {

@@ -24,7 +24,7 @@ absl::Mutex interrupt_mutex(absl::kConstInit);
 std::optional<std::string> interrupt_message ABSL_GUARDED_BY(interrupt_mutex);
 
 nlohmann::ordered_json ErrorJson(const absl::Status& ended) {
-  const process::Story story = process::StoryOf(ended);
+  const process::Problem story = process::ProblemOf(ended);
   nlohmann::ordered_json error = {{"what", story.what}};
   if (!story.why.empty()) error["why"] = story.why;
   if (!story.next.empty()) error["next"] = story.next;
@@ -71,7 +71,7 @@ void SayInterrupted(bool json) {
 }
 
 absl::Status AsInterrupted(const absl::Status& ended) {
-  if (absl::IsCancelled(ended)) return absl::CancelledError(process::StoryOf(ended).what);
+  if (absl::IsCancelled(ended)) return absl::CancelledError(process::ProblemOf(ended).what);
   const absl::MutexLock lock(&interrupt_mutex);
   return absl::CancelledError(interrupt_message.value_or("interrupted"));
 }

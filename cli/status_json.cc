@@ -59,7 +59,7 @@ Json SpaceJson(const control::NodePicture& node) {
           {"reserve_bytes", node.space.reserve_bytes}};
 }
 
-Json SpaceJson(const control::ClusterPicture& cluster, uint64_t timeline) {
+Json SpaceJson(const control::ClusterStatus& cluster, uint64_t timeline) {
   const auto found = cluster.usage.find(timeline);
   if (found == cluster.usage.end()) return nullptr;
   const control::SpaceUsage& usage = found->second;
@@ -173,7 +173,7 @@ Json ServerJson(const control::VolumePicture& volume) {
 
 Json ServerProblemsJson(const control::ServerStatus& status) {
   Json problems = Json::array();
-  for (const process::Story& problem : status.problems) {
+  for (const process::Problem& problem : status.problems) {
     problems.push_back({{"what", problem.what}, {"why", problem.why}, {"next", problem.next}});
   }
   return problems;
@@ -187,7 +187,7 @@ Json TablesJson(const control::TablesPicture& tables) {
   return json;
 }
 
-Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture& cluster) {
+Json ToJson(const control::VolumePicture& volume, const control::ClusterStatus& cluster) {
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   const bool writable = control::TakesWrites(volume, cluster);
   Json pgs = Json::array();
@@ -290,7 +290,7 @@ Json ToJson(const quorum::Slack& slack) {
   return {{"nodes", slack.nodes}, {"azs", slack.azs}, {"az_plus_nodes", slack.az_plus_nodes}};
 }
 
-Json StatusJson(const control::ClusterPicture& cluster) {
+Json StatusJson(const control::ClusterStatus& cluster) {
   Json nodes = Json::array();
   for (const control::NodePicture& node : cluster.nodes) nodes.push_back(ToJson(node));
   Json volumes = Json::array();

@@ -70,7 +70,7 @@ struct NodeTotals {
   uint64_t last_ack_us = 0;
 };
 
-NodeTotals TotalsOf(const control::ClusterPicture& cluster, const std::string& node) {
+NodeTotals TotalsOf(const control::ClusterStatus& cluster, const std::string& node) {
   NodeTotals totals;
   for (const control::VolumePicture& volume : cluster.volumes) {
     for (const control::PgPicture& pg : volume.pgs) {
@@ -85,7 +85,7 @@ NodeTotals TotalsOf(const control::ClusterPicture& cluster, const std::string& n
   return totals;
 }
 
-void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintNodes(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
   Table table({{"NODE"},
                {"AZ"},
                {"STATE"},
@@ -117,8 +117,7 @@ void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostrea
   table.Print(out, colour);
 }
 
-std::string ServerZone(const control::ServerStatus& status,
-                       const control::ClusterPicture& cluster) {
+std::string ServerZone(const control::ServerStatus& status, const control::ClusterStatus& cluster) {
   const auto active =
       std::ranges::find(status.supervisors, true, &control::SupervisorPicture::active);
   if (active == status.supervisors.end()) return "";
@@ -174,7 +173,7 @@ std::string Verdict(bool ok, bool colour) {
 
 // "ok": a write would succeed now.
 std::string WriteVerdict(const control::VolumePicture& volume, const control::VolumeSlack& slack,
-                         const control::ClusterPicture& cluster, bool colour) {
+                         const control::ClusterStatus& cluster, bool colour) {
   if (control::AcceptsOnlyDeletions(volume, cluster)) {
     return Paint("for deletions only", Colour::kWarning, colour);
   }
@@ -194,7 +193,7 @@ bool LacksCopy(const control::PgPicture& pg, const control::NodePicture& node) {
   return false;
 }
 
-void PrintRepairs(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintRepairs(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
   if (const std::string repair = RepairText(cluster); !repair.empty()) {
     out << "  " << Paint("Repair:", Colour::kWarning, colour) << " " << repair << "\n";
   }
@@ -218,7 +217,7 @@ void PrintHealth(const Findings& findings, bool colour, std::ostream& out) {
   if (findings.size() > kShown) out << "  and " << findings.size() - kShown << " more\n";
 }
 
-void PrintVolume(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
+void PrintVolume(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
                  bool colour, std::ostream& out) {
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   out << "Volume " << volume.name << "   epoch " << volume.epoch << "   VDL "
@@ -247,7 +246,7 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
   if (volume.reads.has_value()) out << PageReadsText(*volume.reads);
 }
 
-void PrintComputes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintComputes(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
   if (cluster.computes.empty()) return;
   Table table({{"COMPUTE"},
                {"AZ"},
@@ -278,7 +277,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
   if (lines.size() > kShown) out << "           and " << lines.size() - kShown << " more\n";
 }
 
-std::string Suggestions(const control::ClusterPicture& cluster, const Findings& health) {
+std::string Suggestions(const control::ClusterStatus& cluster, const Findings& health) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
     lines.push_back(process::Command(words));
@@ -396,7 +395,7 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
   }
 }
 
-void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
+void PrintStatus(const control::ClusterStatus& cluster, const StatusText& how,
                  std::ostream& screen) {
   constexpr size_t kColumns = 100;
   std::vector<std::string> azs;
@@ -414,14 +413,14 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
   PrintComputes(cluster, how.colour, out);
   for (const control::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
-    for (const process::Story& problem : volume.server_status.problems) {
+    for (const process::Problem& problem : volume.server_status.problems) {
       out << "  " << Paint("Server:", Colour::kWarning, how.colour) << " " << problem.what
           << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next
           << "\n";
     }
     PrintReplicas(volume, how.colour, out);
   }
-  for (const process::Story& problem : cluster.dynamodb_problems) {
+  for (const process::Problem& problem : cluster.dynamodb_problems) {
     out << Paint(problem.what, Colour::kWarning, how.colour) << ": " << problem.why
         << ".  Next: " << problem.next << "\n";
   }

@@ -1,4 +1,4 @@
-// A ClusterPicture for people (a table per thing) and for programs (JSON).
+// A ClusterStatus for people (a table per thing) and for programs (JSON).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -11,7 +11,7 @@
 
 namespace hexad::cli {
 
-nlohmann::ordered_json StatusJson(const control::ClusterPicture& cluster);
+nlohmann::ordered_json StatusJson(const control::ClusterStatus& cluster);
 
 // So many more nodes, or whole AZs, may be lost; and after any one AZ so many nodes. -1: not even
 // none.
@@ -24,7 +24,7 @@ struct StatusText {
   std::vector<std::string> timed_faults = {};
   std::vector<std::string> users = {};  // of UsersText
 };
-void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out);
+void PrintStatus(const control::ClusterStatus& cluster, const StatusText& how, std::ostream& out);
 
 // "Can go back to LSN ...", and who holds garbage collection back; nothing if neither is known.
 void PrintPast(const control::VolumePicture& volume, std::ostream& out);

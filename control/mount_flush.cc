@@ -45,7 +45,7 @@ bool IsOnAnotherHost(const MountReport& mount) {
 
 absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& volume) {
   auto callers = ListCallers(cluster, kFindMountTimeout);
-  if (!callers.ok()) return absl::UnavailableError(process::StoryOf(callers.status()).why);
+  if (!callers.ok()) return absl::UnavailableError(process::ProblemOf(callers.status()).why);
   const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
   std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);

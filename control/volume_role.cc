@@ -8,7 +8,7 @@
 namespace hexad::control {
 namespace {
 
-process::Story WhyNotPrimary(const quorum::ReplicationState& state, const std::string& volume) {
+process::Problem WhyNotPrimary(const quorum::ReplicationState& state, const std::string& volume) {
   if (state.role == quorum::VolumeRole::kMirror) {
     return {
         absl::StrCat("volume ", volume, " is a mirror"), "only its primary can be changed",

@@ -121,7 +121,7 @@ void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
 }
 
 absl::Status NoClusterIn(const std::string& shown) {
-  process::Story story{"no cluster in " + shown, "", "start one: " + process::Command({"up"})};
+  process::Problem story{"no cluster in " + shown, "", "start one: " + process::Command({"up"})};
   if (access("/etc/hexad/topology.toml", F_OK) == 0) {
     story.why =
         "this host has joined a cluster, which is managed with --dir on the machine where hexad "

@@ -56,7 +56,7 @@ bool UpChoosesAnother(const Launcher& launcher, int port) {
          launcher.InState(ProcessState::kPaused).empty();
 }
 
-process::Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
+process::Problem TakenPortProblem(const Launcher& launcher, const std::string& name, int port) {
   const std::string what =
       absl::StrCat("port ", port, " of ", name, " is in use by ", WhoListensOn(port));
   const std::string up = process::Command({"up"});
@@ -83,16 +83,17 @@ ProcessNames Launcher::InState(ProcessState state) const {
   return names;
 }
 
-std::optional<process::Story> Launcher::TakenPortOf(const std::string& name) const {
+std::optional<process::Problem> Launcher::TakenPortOf(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port || UpChoosesAnother(*this, *port)) return std::nullopt;
-  return TakenPortStory(*this, name, *port);
+  return TakenPortProblem(*this, name, *port);
 }
 
 absl::Status Launcher::CheckPortFree(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port) return absl::OkStatus();
-  return process::Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
+                         TakenPortProblem(*this, name, *port));
 }
 
 absl::Status Launcher::EnsureRelay() {

@@ -70,7 +70,7 @@ class Launcher : public LocalCluster {
 
   // If a process is down and somebody else listens on its port: who, and what to do about it.
   // Nothing if `up` will see to it.
-  std::optional<process::Story> TakenPortOf(const std::string& name) const;
+  std::optional<process::Problem> TakenPortOf(const std::string& name) const;
   absl::Status CheckPortFree(const std::string& name) const;
 
  private:

@@ -57,7 +57,7 @@ bool Linked(const ClusterRecord& record, const std::string& a, const std::string
 
 // Each writer counts the nodes that it cannot reach as lost.
 std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
-                                                 const control::ClusterPicture& cluster,
+                                                 const control::ClusterStatus& cluster,
                                                  const faults::LinkRules& rules) {
   std::vector<control::VolumeCost> costs;
   for (const control::VolumePicture& volume : cluster.volumes) {
@@ -74,10 +74,10 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
 
 void AddCosts(Launcher& launcher, process::Millis catch_up, LinkPlan& plan) {
   const ClusterDir& dir = launcher.dir();
-  const auto is_safe = [&](const control::ClusterPicture& seen) {
+  const auto is_safe = [&](const control::ClusterStatus& seen) {
     return !Costs{CostsForWriters(dir, seen, plan.rules)}.BreakAPromise();
   };
-  const control::ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
+  const control::ClusterStatus cluster = LookUntil(launcher, is_safe, catch_up);
   plan.costs.volumes = CostsForWriters(dir, cluster, plan.rules);
   for (const control::VolumeCost& cost : plan.costs.volumes) {
     const std::string& writer =
@@ -149,7 +149,7 @@ ProcessNames AllEndpointsBut(const ClusterRecord& record, const ProcessNames& si
 }
 
 void AddPace(Launcher& launcher, LinkPlan& plan) {
-  const control::ClusterPicture cluster = Look(launcher);
+  const control::ClusterStatus cluster = CollectStatus(launcher);
   FaultsInForce faults{.links = plan.rules, .disks = cluster.faults.disks};
   for (const DiskFault& disk : plan.disks) {
     std::erase_if(faults.disks, [&](const DiskFault& old) { return old.node == disk.node; });
@@ -184,7 +184,7 @@ ProcessNames CutOffFrom(const ClusterRecord& record, const faults::LinkRules& ru
   return cut;
 }
 
-Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
+Pace PaceOf(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
             const FaultsInForce& faults) {
   const std::string writer = volume.writer.empty() ? kCompute : volume.writer;
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);

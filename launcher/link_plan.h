@@ -60,7 +60,7 @@ absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& wh
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan);
 
 // The pace of a volume's commits while its writer and nodes suffer from these faults.
-Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
+Pace PaceOf(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
             const FaultsInForce& faults);
 
 // The nodes that a process cannot reach, or not be answered by, under these rules.

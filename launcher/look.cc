@@ -27,7 +27,7 @@ std::map<std::string, pid_t> RememberedPids(const ClusterDir& dir,
   return pids;
 }
 
-void AddPids(std::map<std::string, pid_t> pids, control::ClusterPicture& picture) {
+void AddPids(std::map<std::string, pid_t> pids, control::ClusterStatus& picture) {
   for (control::NodePicture& node : picture.nodes) {
     if (node.state == control::NodeState::kDown) {
       node.ended_by_itself = pids.contains(node.id);
@@ -60,19 +60,19 @@ void AddRunner(const ClusterDir& dir, control::JobsPicture& jobs) {
 
 }  // namespace
 
-control::ClusterPicture Look(const LocalCluster& local, const LookOptions& options) {
+control::ClusterStatus CollectStatus(const LocalCluster& local, const CollectOptions& options) {
   const ClusterRecord& record = local.record();
   if (options.search_processes) local.dir().LookForProcesses();
   // Read before the calls, which may take seconds, so that pids and states are of the same moment.
   const std::vector<Mount> mounts = MountsOf(local.dir());
   auto pids = RememberedPids(local.dir(), mounts);
-  control::LookOptions remote{.patience = options.patience, .kept = options.kept};
+  control::CollectOptions remote{.patience = options.patience, .kept = options.kept};
   if (const std::string volume = local.BenchVolume(); !volume.empty()) {
     remote.known_writers[volume] = kBench;
   }
   for (const Mount& mount : mounts) remote.known_writers[mount.name] = mount.name;
 
-  control::ClusterPicture picture = control::Look(local.cluster(), remote);
+  control::ClusterStatus picture = control::CollectStatus(local.cluster(), remote);
   picture.faults = FaultsOf(local.dir());
   picture.test_cluster = record.faults;
   for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;
@@ -89,12 +89,13 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
   return picture;
 }
 
-control::ClusterPicture LookUntil(
-    const LocalCluster& local,
-    const std::function<bool(const control::ClusterPicture&)>& acceptable,
+control::ClusterStatus LookUntil(
+    const LocalCluster& local, const std::function<bool(const control::ClusterStatus&)>& acceptable,
     process::Millis timeout) {
   bool first = true;
-  const auto look = [&] { return Look(local, {.search_processes = std::exchange(first, false)}); };
+  const auto look = [&] {
+    return CollectStatus(local, {.search_processes = std::exchange(first, false)});
+  };
   return control::LookUntil(look, local.cluster().progress(), acceptable, timeout);
 }
 

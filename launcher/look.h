@@ -10,18 +10,17 @@
 
 namespace hexad::launcher {
 
-struct LookOptions {
+struct CollectOptions {
   process::Millis patience = control::kLookTimeout;  // for each response
   // Also finds processes whose files in pids/ are lost. It looks at every process of the machine.
   bool search_processes = true;
   control::NodeAnswers* kept = nullptr;  // a cache, for a caller that looks often
 };
-control::ClusterPicture Look(const LocalCluster& local, const LookOptions& options = {});
+control::ClusterStatus CollectStatus(const LocalCluster& local, const CollectOptions& options = {});
 
 // control::LookUntil, with these pictures.
-control::ClusterPicture LookUntil(
-    const LocalCluster& local,
-    const std::function<bool(const control::ClusterPicture&)>& acceptable,
+control::ClusterStatus LookUntil(
+    const LocalCluster& local, const std::function<bool(const control::ClusterStatus&)>& acceptable,
     process::Millis timeout = control::kCatchUpTimeout);
 
 }  // namespace hexad::launcher

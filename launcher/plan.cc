@@ -87,7 +87,7 @@ void AddZoneMates(const ClusterDir& dir, const Plan& plan, ProcessNames& names) 
   }
 }
 
-void AddRemarks(const control::ClusterPicture& cluster, Plan& plan) {
+void AddRemarks(const control::ClusterStatus& cluster, Plan& plan) {
   for (const PlannedProcess& process : plan.processes) {
     if (process.state == ProcessState::kDown) continue;
     for (const control::VolumePicture& volume : cluster.volumes) {
@@ -177,12 +177,12 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   }
   if (plan.processes.empty()) return NothingToDo(launcher, action, target, names);
   const std::set<std::string> lost = NodesLost(launcher, plan);
-  const auto is_safe = [&](const control::ClusterPicture& seen) {
+  const auto is_safe = [&](const control::ClusterStatus& seen) {
     if (action != Action::kWipe) return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();
     return compute::Survives(seen.health, control::NodeIdsOf(lost), compute::Access::kWrite);
   };
   plan.cluster = LookUntil(launcher, is_safe, catch_up);
-  const control::ClusterPicture& cluster = plan.cluster;
+  const control::ClusterStatus& cluster = plan.cluster;
   plan.costs.volumes = control::CostOfLosing(cluster, lost);
   if (!lost.empty()) plan.costs.known = control::CheckVolumesKnown(cluster);
   AddRemarks(cluster, plan);
@@ -191,10 +191,10 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
 
 Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, process::Millis catch_up) {
   const std::set<std::string> lost(nodes.begin(), nodes.end());
-  const auto is_safe = [&](const control::ClusterPicture& seen) {
+  const auto is_safe = [&](const control::ClusterStatus& seen) {
     return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();
   };
-  const control::ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
+  const control::ClusterStatus cluster = LookUntil(launcher, is_safe, catch_up);
   return {control::CostOfLosing(cluster, lost), control::CheckVolumesKnown(cluster)};
 }
 

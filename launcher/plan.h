@@ -33,10 +33,10 @@ struct Plan {
   Action action;
   std::string target;  // as the user wrote it
   std::vector<PlannedProcess> processes;
-  Costs costs;                           // of the nodes that stop serving, even for a moment
-  std::vector<std::string> remarks;      // consequences that are no matter of quorums
-  bool ends_a_writer = false;            // of some volume, if only for a while
-  control::ClusterPicture cluster = {};  // from which the costs were computed
+  Costs costs;                          // of the nodes that stop serving, even for a moment
+  std::vector<std::string> remarks;     // consequences that are no matter of quorums
+  bool ends_a_writer = false;           // of some volume, if only for a while
+  control::ClusterStatus cluster = {};  // from which the costs were computed
 
   ProcessNames Names() const;
   ProcessNames Running() const;  // those of them that are not down already

@@ -65,7 +65,7 @@ void SavedServerFields(process::JsonValue json, SavedServer& server) {
   json.OmittedIf(!spec.shard.exists(), "shard", spec.shard, ShardSpecFields);
   json.OmittedIf(spec.volume_id == compute::VolumeId(), "volume_id", spec.volume_id);
   json.OmittedIf(spec.cloning_from == compute::VolumeId(), "cloning_from", spec.cloning_from);
-  json.Field("error", server.error, StoryFields);
+  json.Field("error", server.error, ProblemFields);
 }
 
 void ServerRunFields(process::JsonValue json, ServerRun& run) {
@@ -81,8 +81,8 @@ void SupervisorReportFields(process::JsonValue json, SupervisorReport& report) {
   json.Field("phase", report.phase);
   json.Field("has_storage", report.has_storage);
   json.Field("mount", report.mount);
-  json.Field("failure", report.failure, StoryFields);
-  json.Field("incident", report.incident, StoryFields);
+  json.Field("failure", report.failure, ProblemFields);
+  json.Field("incident", report.incident, ProblemFields);
 }
 
 template <class T, class Codec>
@@ -98,7 +98,7 @@ absl::StatusOr<T> ReadServerFile(const std::string& path, const T& defaults, Cod
 
 }  // namespace
 
-void StoryFields(process::JsonValue json, process::Story& story) {
+void ProblemFields(process::JsonValue json, process::Problem& story) {
   json.Field("what", story.what);
   json.Field("why", story.why);
   json.Field("next", story.next);

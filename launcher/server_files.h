@@ -20,13 +20,14 @@ class JsonValue;
 namespace hexad::launcher {
 
 // The field list (process/json/fields.h) of a story in these files, and in a replica's report.
-void StoryFields(process::JsonValue json, process::Story& story);
+void ProblemFields(process::JsonValue json, process::Problem& story);
 
 // The local copy of the register. Of the two, the higher generation applies.
 struct SavedServer {
   std::string volume;
   control::ServerSpec spec = {};
-  process::Story error = {};  // of the last command, if its start failed and it restored this spec
+  process::Problem error =
+      {};  // of the last command, if its start failed and it restored this spec
 
   std::string address() const;
 };
@@ -60,9 +61,9 @@ struct SupervisorReport {
   uint64_t generation = 0;
   servers::ServerPhase phase = servers::ServerPhase::kIdle;
   bool has_storage = true;
-  pid_t mount = 0;               // that it supervises
-  process::Story failure = {};   // of the last start, until one succeeds
-  process::Story incident = {};  // a recent crash or hang
+  pid_t mount = 0;                 // that it supervises
+  process::Problem failure = {};   // of the last start, until one succeeds
+  process::Problem incident = {};  // a recent crash or hang
 };
 
 std::string EncodeReport(const SupervisorReport& report);

@@ -39,8 +39,8 @@ void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase
   }
 }
 
-process::Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
-                               const std::vector<SupervisorReport>& reports) {
+process::Problem WhyServerIsDown(const SavedServer& server, const Mount& mount,
+                                 const std::vector<SupervisorReport>& reports) {
   const std::string what = ServerTitle(server) + " is down";
   if (!mount.folder.empty()) {
     return {what, "the volume is mounted at " + mount.folder,
@@ -115,7 +115,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   const auto server = LoadServer(dir, volume.name);
   if (!server.ok()) {
     if (!absl::IsNotFound(server.status()))
-      status.problems.push_back(process::StoryOf(server.status()));
+      status.problems.push_back(process::ProblemOf(server.status()));
     return;
   }
   const bool was_paused = IsPaused(dir, volume.name);
@@ -127,7 +127,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   if (dir.record().faults && !mount.serves.empty()) status.links = EndpointOf(dir, volume.name);
   status.stopped = server->spec.stopped;
   if (!server->error.what.empty()) {
-    process::Story error = server->error;
+    process::Problem error = server->error;
     if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
     (status.stopped ? status.problems : status.notes).push_back(error);
   }
@@ -140,7 +140,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     return;
   }
   servers::ServerPhase phase = servers::ServerPhase::kIdle;
-  process::Story failure;
+  process::Problem failure;
   for (const SupervisorReport& report : reports) {
     const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
     status.supervisors.push_back({report.candidate, report.pid, active});

@@ -83,7 +83,7 @@ class Opening {
   bool HaveTooFewCopies() {
     if (Clock::now() - counted_ < kCountEvery) return false;
     counted_ = Clock::now();
-    const control::ClusterPicture cluster = launcher::Look(launcher_);
+    const control::ClusterStatus cluster = launcher::CollectStatus(launcher_);
     if (std::ranges::find(cluster.nodes, control::NodeState::kSilent,
                           &control::NodePicture::state) != cluster.nodes.end()) {
       return false;  // it may still begin to answer

@@ -55,9 +55,9 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 void PauseExpiry(Launcher& launcher, const std::string& volume) {
   const absl::Status paused = control::PauseExpiry(launcher.cluster(), volume);
   if (paused.ok()) return;
-  launcher.options().say(
-      absl::StrCat("the history of ", volume,
-                   " continues to expire while its server stops: ", process::StoryOf(paused).what));
+  launcher.options().say(absl::StrCat(
+      "the history of ", volume,
+      " continues to expire while its server stops: ", process::ProblemOf(paused).what));
 }
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
@@ -68,7 +68,7 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;
-  process::Story story = process::StoryOf(set);
+  process::Problem story = process::ProblemOf(set);
   absl::StrAppend(&story.next, "; if the server keeps restarting, stop it first: ",
                   process::Command({server->engine, volume, "--stop"}));
   return process::Failed(set.code(), story);

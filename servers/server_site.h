@@ -18,8 +18,8 @@ struct SupervisorState {
   ServerObservation seen = {};
   SupervisorCore::Action action = SupervisorCore::Action::kNone;
   ServerPhase phase = ServerPhase::kIdle;
-  process::Story failure = {};   // of the last start, until one succeeds or the spec changes
-  process::Story incident = {};  // a recent crash or hang
+  process::Problem failure = {};   // of the last start, until one succeeds or the spec changes
+  process::Problem incident = {};  // a recent crash or hang
 };
 
 // A run of which no process is left.
@@ -28,8 +28,8 @@ struct RunExit {
   bool was_fenced = false;
   absl::Status refusal = {};  // the recipe's
   // `why` and `next` of the report.
-  process::Story cause = {};
-  process::Story cause_of_failed_start = {};
+  process::Problem cause = {};
+  process::Problem cause_of_failed_start = {};
 };
 
 class ServerSite {
@@ -51,7 +51,7 @@ class ServerSite {
   // kStop, kKillServer or kKillMount. REQUIRES: the last observation had a run of ours.
   virtual void Signal(SupervisorCore::Action action) = 0;
   // Logs the end of a run, or a failed start. It may add where that happened.
-  virtual void Announce(process::Story& story, Severity severity) = 0;
+  virtual void Announce(process::Problem& story, Severity severity) = 0;
   // Returns whether clients wait for the next step.
   virtual bool Publish(const SupervisorState& state) = 0;
 };

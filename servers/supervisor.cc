@@ -44,7 +44,7 @@ void Supervisor::HandleExit(const RunExit& exit) {
   const Exit why = exit.was_fenced ? core_.Fenced(now_())
                                    : core_.Exited(now_(), absl::IsFailedPrecondition(exit.refusal));
   site_.ForgetRun(/*return_lease=*/why != Exit::kStopped);
-  process::Story story =
+  process::Problem story =
       core_.phase() == ServerPhase::kFailed ? exit.cause_of_failed_start : exit.cause;
   story.what = absl::StrCat(exit.subject, " ", DescribeExit(why));
   if (why == Exit::kStopped) {
@@ -55,17 +55,17 @@ void Supervisor::HandleExit(const RunExit& exit) {
   }
   // Two standbys can open the volume at once, and one of them loses.
   if (why == Exit::kFenced && !state_.seen.has_served) return;
-  Report(exit.refusal.ok() ? story : process::StoryOf(exit.refusal));
+  Report(exit.refusal.ok() ? story : process::ProblemOf(exit.refusal));
 }
 
 void Supervisor::Start() {
   const absl::Status started = site_.Start([this] { return start_check_.Poll(now_()); });
   if (started.ok()) return;
   core_.Exited(now_(), control::IsRoleRefusal(started));
-  Report(process::StoryOf(started));
+  Report(process::ProblemOf(started));
 }
 
-void Supervisor::Report(process::Story story) {
+void Supervisor::Report(process::Problem story) {
   if (core_.phase() == ServerPhase::kFailed) {
     site_.Announce(story, ServerSite::Severity::kFailedStart);
     state_.failure = std::move(story);

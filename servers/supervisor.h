@@ -32,7 +32,7 @@ class Supervisor {
  private:
   void HandleExit(const RunExit& exit);
   void Start();
-  void Report(process::Story story);
+  void Report(process::Problem story);
 
   ServerSite& site_;
   StartCheck start_check_;

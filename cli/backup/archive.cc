@@ -49,7 +49,7 @@ absl::StatusOr<NamedArchive> FindArchive(const Session& session, const BackupOpt
     auto archive = FindArchiveOfVolume(session, options);
     if (archive.ok()) return archive;
     if (std::error_code error; !std::filesystem::is_directory(word, error)) {
-      const process::Story story = process::StoryOf(archive.status());
+      const process::Problem story = process::ProblemOf(archive.status());
       return process::Failed(
           archive.status().code(),
           {absl::StrCat("cannot find the archive of ", word), story.what,
@@ -121,7 +121,7 @@ absl::StatusOr<TimelineId> TimelineOf(const OpenedArchive& archive, const Listed
 }
 
 absl::Status ArchiveError(const std::string& what, const absl::Status& cause) {
-  process::Story story{what, std::string(cause.message()), ""};
+  process::Problem story{what, std::string(cause.message()), ""};
   if (absl::IsInvalidArgument(cause)) return process::WrongUsage(story);
   if (absl::IsUnavailable(cause)) story.next = "check that the store is up, and repeat the command";
   if (absl::IsUnauthenticated(cause)) story.next = "pass this archive's key with --key-file";

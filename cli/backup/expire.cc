@@ -35,7 +35,7 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
   const auto cluster = OpenBackupCluster(session);
   if (absl::IsNotFound(cluster.status())) return absl::OkStatus();
   if (!cluster.ok()) {
-    const process::Story cause = process::StoryOf(cluster.status());
+    const process::Problem cause = process::ProblemOf(cluster.status());
     return process::Refused(
         {"cannot check that no backup writes " + SeriesText(series), cause.what, cause.next});
   }

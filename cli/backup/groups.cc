@@ -29,7 +29,7 @@ bool HasShard(BackupOptions options, int index) {
 absl::Status RestoreVolume(const Session& session, const BackupOptions& options) {
   absl::Status restored = RunRestore(session, options);
   if (!absl::IsNotFound(restored) || !HasShard(options, 1)) return restored;
-  process::Story story = process::StoryOf(restored);
+  process::Problem story = process::ProblemOf(restored);
   story.next = absl::StrCat("it has ", options.volume, "-1; for a Redis Cluster, add --shards N");
   return process::Failed(restored.code(), story);
 }
@@ -50,7 +50,7 @@ absl::StatusOr<std::vector<backup::Catalog>> CheckShards(const Session& session,
   for (int index = 1; index <= options.shards; ++index) {
     auto one = CheckRestore(session, ShardOptions(options, index, at));
     if (absl::IsOutOfRange(one.status())) {
-      process::Story story = process::StoryOf(one.status());
+      process::Problem story = process::ProblemOf(one.status());
       story.next =
           "an idle shard's backup advances once a minute: wait, or use another time or a snapshot";
       return process::Failed(one.status().code(), story);

@@ -79,7 +79,7 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   if (jobs.ok()) return AwaitRekeyedBackups(session, *cluster, *jobs);
   return process::Failed(jobs.status().code(),
                          {"the key was replaced, but a running backup still has the old one",
-                          process::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
+                          process::ProblemOf(jobs.status()).what, SameCommandWith(session, {})});
 }
 
 }  // namespace hexad::cli

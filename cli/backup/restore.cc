@@ -179,7 +179,7 @@ class RestoreCommandRun {
                                    RestoreCommand(renamed, options_.at, options_.series)});
     }
     return process::Failed(cause.code(), {"cannot restore " + options_.volume,
-                                          process::StoryOf(cause).what, Unfinished()});
+                                          process::ProblemOf(cause).what, Unfinished()});
   }
 
   std::string NextCommand() const {

@@ -246,7 +246,7 @@ absl::Status ConfirmLastCommit(const launcher::JobCluster& cluster, const std::s
   absl::Status confirmed = view.ConfirmNewest().status();
   if (confirmed.ok()) return confirmed;
   return process::Failed(confirmed.code(),
-                         {"cannot back up volume " + volume, process::StoryOf(confirmed).why,
+                         {"cannot back up volume " + volume, process::ProblemOf(confirmed).why,
                           process::Command({"status"})});
 }
 
@@ -266,8 +266,8 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
     const absl::Status checked =
         WarnOfOtherHistories(cluster, planned.job, std::move(archive.store));
     if (!checked.ok()) {
-      std::cerr << "warning: the older series were not checked: " << process::StoryOf(checked).what
-                << "\n";
+      std::cerr << "warning: the older series were not checked: "
+                << process::ProblemOf(checked).what << "\n";
     }
   }
   SayCredentials(session, planned);

@@ -26,7 +26,7 @@ absl::Status CheckEndOfSeries(const Session& session, const control::JobSpec& jo
                               const absl::StatusOr<Lsn>& last_commit) {
   const auto reach = last_commit.ok() ? ReadSeriesReach(job, *last_commit) : last_commit.status();
   if (!reach.ok()) {
-    const process::Story cause = process::StoryOf(reach.status());
+    const process::Problem cause = process::ProblemOf(reach.status());
     return Incomplete(job, absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why));
   }
   if (session.json) session.Add("restorable_to", compute::TimeText(reach->restorable_to.value()));

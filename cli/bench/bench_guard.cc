@@ -104,7 +104,7 @@ absl::Status DropBenchVolumes(const launcher::Launcher& launcher,
         volume.ok() ? DropGuards::Check(launcher, *volume, {}).status() : volume.status();
     if (process::ExitCodeOf(guarded) == process::ExitCode::kRefused) {
       // A benchmark has no flags for the guards.
-      const process::Story story = process::StoryOf(guarded);
+      const process::Problem story = process::ProblemOf(guarded);
       return process::Refused({story.what, story.why, process::Command({"volume", "drop", name})});
     }
     if (!guarded.ok()) return guarded;

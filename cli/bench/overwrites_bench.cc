@@ -33,7 +33,7 @@ constexpr quorum::Retention kHeld{.window_ms = kDayMs, .log_bytes = uint64_t{1} 
 constexpr quorum::Retention kCollected{.window_ms = 1'000, .log_bytes = uint64_t{1} << 40};
 
 // What the processes of all nodes have written to their disks since they started.
-absl::StatusOr<uint64_t> WrittenByNodes(const control::ClusterPicture& cluster) {
+absl::StatusOr<uint64_t> WrittenByNodes(const control::ClusterStatus& cluster) {
   uint64_t written = 0;
   for (const control::NodePicture& node : cluster.nodes) {
     std::ifstream io(absl::StrCat("/proc/", node.pid, "/io"));
@@ -129,7 +129,7 @@ class OverwritesRun {
     if (absl::Status set = volume_->volume().SetRetention(kCollected); !set.ok()) return set;
     const double each = std::max(
         1.0, std::floor(options_.seconds * static_cast<double>(options_.rounds) * 2 / kSamples));
-    const auto before = WrittenByNodes(launcher::Look(launcher_));
+    const auto before = WrittenByNodes(launcher::CollectStatus(launcher_));
     if (!before.ok()) return before.status();
     for (uint64_t i = 0; i < kSamples; ++i) {
       const auto result = Write(each);
@@ -137,7 +137,7 @@ class OverwritesRun {
       figures_.log_bytes += result->log_bytes;
       figures_.samples.push_back(LookAtSpace());
     }
-    const auto after = WrittenByNodes(launcher::Look(launcher_));
+    const auto after = WrittenByNodes(launcher::CollectStatus(launcher_));
     if (!after.ok()) return after.status();
     if (*after < *before) return absl::UnavailableError("a node was started anew meanwhile");
     figures_.written_bytes = *after - *before;
@@ -146,7 +146,7 @@ class OverwritesRun {
 
   Sample LookAtSpace() {
     Sample sample{.log_bytes = figures_.log_bytes};
-    const control::ClusterPicture cluster = launcher::Look(launcher_);
+    const control::ClusterStatus cluster = launcher::CollectStatus(launcher_);
     for (const control::NodePicture& node : cluster.nodes) sample.disk_bytes += node.disk_bytes;
     for (const control::VolumePicture& volume : cluster.volumes) {
       if (volume.name == kVolume) sample.volume_bytes = volume.own_bytes;

@@ -205,7 +205,7 @@ class SizeRun {
 
   uint64_t CopiedBytes() {
     uint64_t copied = 0;
-    for (const control::VolumePicture& volume : launcher::Look(launcher_).volumes) {
+    for (const control::VolumePicture& volume : launcher::CollectStatus(launcher_).volumes) {
       if (std::ranges::count(clones_, volume.name) > 0) copied += volume.own_bytes;
     }
     return copied;

@@ -18,7 +18,7 @@ std::string RoughDuration(int64_t ms) {
   return absl::StrCat(seconds, "s");
 }
 
-std::string ExpiryText(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
+std::string ExpiryText(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
                        int64_t now_ms) {
   const compute::VolumePolicy& policy = volume.policy;
   if (policy.is_protected) return "protected";
@@ -38,7 +38,7 @@ std::string ExpiryText(const control::VolumePicture& volume, const control::Clus
 }  // namespace
 
 PolicyColumns DescribePolicy(const control::VolumePicture& volume,
-                             const control::ClusterPicture& cluster, int64_t now_ms) {
+                             const control::ClusterStatus& cluster, int64_t now_ms) {
   const compute::VolumePolicy& policy = volume.policy;
   PolicyColumns columns{"-", "-", ExpiryText(volume, cluster, now_ms)};
   if (policy.created_ms > 0) columns.age = RoughDuration(now_ms - policy.created_ms);

@@ -14,7 +14,7 @@ struct PolicyColumns {
   std::string expiry;
 };
 PolicyColumns DescribePolicy(const control::VolumePicture& volume,
-                             const control::ClusterPicture& cluster, int64_t now_ms);
+                             const control::ClusterStatus& cluster, int64_t now_ms);
 
 nlohmann::ordered_json PolicyJson(const compute::VolumePolicy& policy);
 

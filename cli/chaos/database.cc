@@ -80,7 +80,7 @@ absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOp
   return database;
 }
 
-std::string WhyNotHealthy(const control::ClusterPicture& cluster, const Database& database) {
+std::string WhyNotHealthy(const control::ClusterStatus& cluster, const Database& database) {
   for (const control::NodePicture& node : cluster.nodes) {
     if (node.state != control::NodeState::kUp)
       return node.id + " is " + control::NameOf(node.state);

@@ -31,7 +31,7 @@ struct Database {
 absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOptions& options);
 
 // Empty if every node and copy is healthy, and the server is up and has its standby.
-std::string WhyNotHealthy(const control::ClusterPicture& cluster, const Database& database);
+std::string WhyNotHealthy(const control::ClusterStatus& cluster, const Database& database);
 
 // Compares the volume's six copies, and with `engine_check` runs pg_amcheck or mariadb-check.
 absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& database,

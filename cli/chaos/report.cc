@@ -19,7 +19,7 @@ absl::Status VerdictOf(const History& history, const absl::Status& ended) {
   for (const Violation& violation : history.check.violations) {
     found.push_back(violation.what.substr(0, violation.what.find('\n')));
   }
-  if (!ended.ok()) found.push_back(process::StoryOf(ended).what);
+  if (!ended.ok()) found.push_back(process::ProblemOf(ended).what);
   return process::Failed(absl::StatusCode::kDataLoss,
                          {"FAILED: " + absl::StrJoin(found, "; "), "", ""});
 }
@@ -57,13 +57,13 @@ nlohmann::ordered_json ReportJson(const History& history, const absl::Status& ve
 
 cli::RunPage ReportPage(const History& history, const absl::Status& verdict) {
   using cli::RunPage;
-  RunPage page{
-      .title = "Hexad chaos",
-      .verdict = verdict.ok() ? "Passed: " + history.check.summary : process::StoryOf(verdict).what,
-      .good = verdict.ok(),
-      .seconds = history.seconds,
-      .figures = {{cli::Seconds(history.seconds), "in all"},
-                  {absl::StrCat(history.episodes.size()), "episodes"}}};
+  RunPage page{.title = "Hexad chaos",
+               .verdict = verdict.ok() ? "Passed: " + history.check.summary
+                                       : process::ProblemOf(verdict).what,
+               .good = verdict.ok(),
+               .seconds = history.seconds,
+               .figures = {{cli::Seconds(history.seconds), "in all"},
+                           {absl::StrCat(history.episodes.size()), "episodes"}}};
   for (const PlayedEpisode& episode : history.episodes) {
     page.rows.push_back({episode.from_s, episode.to_s, episode.faults, episode.effect,
                          episode.passed ? RunPage::Mood::kPlain : RunPage::Mood::kBad});

@@ -169,7 +169,7 @@ absl::Status ChaosRun::AwaitRecovery() {
   std::string problem;
   absl::Status healed = process::WaitUntil(
       {"recovery", kHealWithin, "", cli::Interrupted}, [&]() -> absl::StatusOr<bool> {
-        problem = WhyNotHealthy(launcher::Look(*launcher_), database_);
+        problem = WhyNotHealthy(launcher::CollectStatus(*launcher_), database_);
         return problem.empty();
       });
   if (!absl::IsDeadlineExceeded(healed)) return healed;
@@ -193,7 +193,7 @@ absl::Status ChaosRun::Play(const Episode& episode) {
   if (absl::IsCancelled(recovered)) return recovered;
   if (!recovered.ok()) {
     Violated("unavailable", absl::StrCat("no recovery from '", played.faults,
-                                         "': ", process::StoryOf(recovered).what));
+                                         "': ", process::ProblemOf(recovered).what));
   }
   double outage_s = 0;
   for (const workload::Timeline::Outage& outage : timeline().outages()) {

@@ -38,14 +38,14 @@ int HttpStatusOf(const absl::Status& error) {
 
 HttpAnswer JsonAnswer(const nlohmann::ordered_json& json) { return {.body = TextOf(json)}; }
 
-HttpAnswer ErrorAnswer(int status, const process::Story& story) {
+HttpAnswer ErrorAnswer(int status, const process::Problem& story) {
   return {.status = status,
           .body = TextOf(
               {{"error", {{"what", story.what}, {"why", story.why}, {"next", story.next}}}})};
 }
 
 HttpAnswer ErrorAnswer(const absl::Status& error) {
-  return ErrorAnswer(HttpStatusOf(error), process::StoryOf(error));
+  return ErrorAnswer(HttpStatusOf(error), process::ProblemOf(error));
 }
 
 HttpAnswer UnreadableAnswer(int status) {

@@ -16,7 +16,7 @@ namespace hexad::console {
 
 HttpAnswer JsonAnswer(const nlohmann::ordered_json& json);
 // {"error": {"what", "why", "next"}}
-HttpAnswer ErrorAnswer(int status, const process::Story& story);
+HttpAnswer ErrorAnswer(int status, const process::Problem& story);
 HttpAnswer ErrorAnswer(const absl::Status& error);
 // To a request that CivetWeb or the server could not read.
 HttpAnswer UnreadableAnswer(int status);

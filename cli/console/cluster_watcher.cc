@@ -29,7 +29,7 @@ constexpr milliseconds kSearchEvery{30'000};  // it reads every process of the m
 constexpr milliseconds kHistoryRetryDelay{10'000};
 constexpr milliseconds kLookPatience{1'000};
 
-Json GreetedNodes(const control::ClusterPicture& cluster) {
+Json GreetedNodes(const control::ClusterStatus& cluster) {
   Json nodes = Json::array();
   for (const control::NodePicture& node : cluster.nodes) {
     nodes.push_back({{"id", node.id},
@@ -122,9 +122,10 @@ void ClusterWatcher::LookOnce() {
   const auto newcomers = hub_.Newcomers();
   const bool each_second = IsDue(next_second_, kSecond) || !newcomers.empty();
   if (each_second) FollowRecord();
-  cluster_ = launcher::Look(launcher_, {.patience = kLookPatience,
-                                        .search_processes = IsDue(next_search_, kSearchEvery),
-                                        .kept = &answers_});
+  cluster_ =
+      launcher::CollectStatus(launcher_, {.patience = kLookPatience,
+                                          .search_processes = IsDue(next_search_, kSearchEvery),
+                                          .kept = &answers_});
   prober_.MoveTo(launcher_.record().FindCompute(cluster_.writer)->sql);
   FollowVolume();
   const int64_t now = NowMillis();

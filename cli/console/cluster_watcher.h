@@ -67,7 +67,7 @@ class ClusterWatcher {
   uint64_t files_timeline_ = 0;     // the volume's, once it was seen mounted
   nlohmann::ordered_json volumes_;  // as last published
   control::NodeAnswers answers_;
-  control::ClusterPicture cluster_;
+  control::ClusterStatus cluster_;
   std::string record_text_;  // of cluster.json, when it was last followed
   Clock::time_point next_search_ = {};
   Clock::time_point history_retry_ = Clock::time_point::max();

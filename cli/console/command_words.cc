@@ -45,7 +45,7 @@ std::string BacktrackSays(const std::vector<std::string>& words, const Json& don
 
 std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (!end.status.ok()) {
-    const process::Story story = process::StoryOf(end.status);
+    const process::Problem story = process::ProblemOf(end.status);
     return absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
   }
   if (words[0] == "clone") return CloneSays(words, end.printed);

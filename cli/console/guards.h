@@ -12,7 +12,7 @@ namespace hexad::console {
 
 struct Refusal {
   int status = 0;  // of HTTP
-  process::Story story;
+  process::Problem story;
 };
 
 // 128 random bits, as text.

@@ -73,7 +73,7 @@ void AddVolume(const control::VolumePicture& volume, const EpochNode& root,
 }
 
 // The volume, and what was cloned from it, however indirectly.
-std::vector<const control::VolumePicture*> FamilyOf(const control::ClusterPicture& cluster,
+std::vector<const control::VolumePicture*> FamilyOf(const control::ClusterStatus& cluster,
                                                     const std::string& volume) {
   std::vector<const control::VolumePicture*> family;
   const auto first = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
@@ -88,7 +88,7 @@ std::vector<const control::VolumePicture*> FamilyOf(const control::ClusterPictur
 
 }  // namespace
 
-std::string HistoryMark(const control::ClusterPicture& cluster, const std::string& volume) {
+std::string HistoryMark(const control::ClusterStatus& cluster, const std::string& volume) {
   std::string mark;
   for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     absl::StrAppend(&mark, member->name, " ", member->timeline, " ", member->epoch, " ");
@@ -96,7 +96,7 @@ std::string HistoryMark(const control::ClusterPicture& cluster, const std::strin
   return mark;
 }
 
-absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::ClusterPicture& cluster,
+absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::ClusterStatus& cluster,
                                const std::string& volume) {
   std::vector<Json> epochs;
   std::vector<Json> branches;

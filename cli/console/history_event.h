@@ -11,12 +11,12 @@
 namespace hexad::console {
 
 // Changes when the volume's history, or that of a clone, has a new epoch.
-std::string HistoryMark(const control::ClusterPicture& cluster, const std::string& volume);
+std::string HistoryMark(const control::ClusterStatus& cluster, const std::string& volume);
 
 // {volume, epochs, branches, complete}. The hidden branches are those of `hexad history`. Asks the
 // compute, and a few segments. `complete` is false if a clone or a time could not be read.
 absl::StatusOr<nlohmann::ordered_json> HistoryOf(launcher::Launcher& launcher,
-                                                 const control::ClusterPicture& cluster,
+                                                 const control::ClusterStatus& cluster,
                                                  const std::string& volume);
 
 }  // namespace hexad::console

@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kLocatePatience = Duration::Seconds(1);
 
 std::string InWords(const absl::Status& error) {
-  const process::Story story = process::StoryOf(error);
+  const process::Problem story = process::ProblemOf(error);
   return absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
 }
 

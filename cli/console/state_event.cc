@@ -16,7 +16,7 @@ namespace hexad::console {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using control::ClusterPicture;
+using control::ClusterStatus;
 using control::VolumePicture;
 
 // "h1 serving, h2 standby". Empty for a local server.
@@ -86,7 +86,7 @@ Json RefillJson(const Copy& copy) {
 }
 
 // The repair that ended last.
-Json RepairedJson(const ClusterPicture& cluster, const VolumePicture* volume) {
+Json RepairedJson(const ClusterStatus& cluster, const VolumePicture* volume) {
   Json repaired = nullptr;
   int64_t last_ms = 0;
   for (const control::NodePicture& node : cluster.nodes) {
@@ -102,7 +102,7 @@ Json RepairedJson(const ClusterPicture& cluster, const VolumePicture* volume) {
 }
 
 // Of the whole cluster: a disk is filled with all volumes.
-Json RepairJson(const ClusterPicture& cluster) {
+Json RepairJson(const ClusterStatus& cluster) {
   std::string text = cli::RepairText(cluster);
   cli::Findings findings;
   cli::CheckHealth(cluster, findings);
@@ -124,7 +124,7 @@ Json SlowJson(const control::NodePicture& node) {
   return {{"what", slow.part}, {"text", slow.what + ": " + slow.figure}};
 }
 
-uint64_t SlownessMs(const ClusterPicture& cluster, const std::string& writer,
+uint64_t SlownessMs(const ClusterStatus& cluster, const std::string& writer,
                     const std::string& node) {
   const launcher::FaultsInForce& faults = cluster.faults;
   uint64_t us = 0;
@@ -137,7 +137,7 @@ uint64_t SlownessMs(const ClusterPicture& cluster, const std::string& writer,
   return us / 1'000;
 }
 
-Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
+Json NodesJson(const ClusterStatus& cluster, const launcher::ClusterRecord& record,
                const VolumePicture* volume, const std::string& endpoint) {
   const std::string& writer = endpoint.empty() ? cluster.writer : endpoint;
   const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, writer);
@@ -175,7 +175,7 @@ bool Survives(const quorum::Slack& slack, const Loss& loss) {
   return loss.nodes == 0 ? slack.azs >= loss.azs : slack.az_plus_nodes >= loss.nodes;
 }
 
-Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
+Json CanLoseJson(const ClusterStatus& cluster, const VolumePicture* volume) {
   if (volume == nullptr) return nullptr;
   const control::VolumeSlack slack = control::SlackOf(*volume, cluster);
   Json losses = Json::array();
@@ -192,7 +192,7 @@ Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
 
 }  // namespace
 
-Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
+Json StateOf(const ClusterStatus& cluster, const launcher::ClusterRecord& record,
              const std::string& volume, const Course& course) {
   const auto found = std::ranges::find(cluster.volumes, volume, &VolumePicture::name);
   const VolumePicture* seen = found == cluster.volumes.end() ? nullptr : &*found;

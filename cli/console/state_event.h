@@ -23,7 +23,7 @@ struct Course {
 };
 
 // What is not known is null.
-nlohmann::ordered_json StateOf(const control::ClusterPicture& cluster,
+nlohmann::ordered_json StateOf(const control::ClusterStatus& cluster,
                                const launcher::ClusterRecord& record, const std::string& volume,
                                const Course& course);
 

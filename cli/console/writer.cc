@@ -49,7 +49,7 @@ absl::StatusOr<v1::RecentCommitsAnswer> Writer::RecentCommits(
   return absl::UnimplementedError("this writer reports no commits");
 }
 
-Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+Writer WriterOf(const control::ClusterStatus& cluster, const launcher::ClusterDir& dir,
                 const std::string& volume) {
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   const std::string process = seen == cluster.volumes.end() ? "" : seen->writer;

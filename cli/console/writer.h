@@ -32,7 +32,7 @@ struct Writer {
       const control::Cluster& cluster, const v1::RecentCommitsRequest& request) const;
 };
 
-Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+Writer WriterOf(const control::ClusterStatus& cluster, const launcher::ClusterDir& dir,
                 const std::string& volume);
 
 }  // namespace hexad::console

@@ -65,7 +65,7 @@ class Tour {
     if (!launcher.ok()) return launcher.status();
     launcher_ = std::make_unique<launcher::Launcher>(*std::move(launcher));
     const launcher::ClusterRecord& record = launcher_->record();
-    const size_t up = launcher::Look(*launcher_).UpNodes().size();
+    const size_t up = launcher::CollectStatus(*launcher_).UpNodes().size();
     if (up != record.nodes.size()) {
       return process::Failed(
           absl::StatusCode::kFailedPrecondition,
@@ -94,7 +94,7 @@ class Tour {
   absl::Status CheckVolume() {
     const absl::Status usable = CheckBenchVolumes(*launcher_, {kVolume}, /*force=*/false);
     if (process::ExitCodeOf(usable) != process::ExitCode::kRefused) return usable;
-    process::Story story = process::StoryOf(usable);
+    process::Problem story = process::ProblemOf(usable);
     story.next =
         "run the demo on a cluster of its own: " + process::Command({"demo", "--dir", "lab"});
     return process::Refused(story);
@@ -173,7 +173,7 @@ class Tour {
   // The workload volume's SCL at each node, as the nodes tell it.
   std::map<std::string, uint64_t> Scls() {
     std::map<std::string, uint64_t> scls;
-    for (const control::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
+    for (const control::VolumePicture& volume : launcher::CollectStatus(*launcher_).volumes) {
       if (volume.name != kVolume) continue;
       for (const control::SegmentPicture& segment : volume.pgs[0].segments) {
         scls[segment.node] = segment.scl;

@@ -163,7 +163,7 @@ class RegionJoin {
       if (added.ok()) continue;
       return process::Refused(
           {absl::StrCat("region ", label, " of table ", table_, " must take part"),
-           process::StoryOf(added).what,
+           process::ProblemOf(added).what,
            "start it, name it with --with, or give it up with --remove " + label});
     }
     return absl::OkStatus();

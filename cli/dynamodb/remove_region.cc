@@ -79,7 +79,7 @@ absl::StatusOr<std::deque<TableCluster>> ReachRegions(const Session& session, Ta
     const absl::Status status =
         other.ok() ? HandOver(own, *other, removal.leavers) : other.status();
     if (Interrupted()) return absl::CancelledError("interrupted");
-    const std::string why = process::StoryOf(status).what;
+    const std::string why = process::ProblemOf(status).what;
     if (status.ok()) {
       reached.push_back(*std::move(other));
     } else if (must_hand_over && is_known) {

@@ -45,7 +45,7 @@ struct Victim {
 
 // The largest value file of a named volume. Its name is PG-TIMELINE-NUMBER.val.
 absl::StatusOr<Victim> ChooseVictim(const launcher::ClusterDir& dir,
-                                    const control::ClusterPicture& cluster,
+                                    const control::ClusterStatus& cluster,
                                     const std::string& node) {
   Victim victim{.node = node, .volume = "", .file = {}};
   std::error_code error;
@@ -130,7 +130,7 @@ absl::Status FollowRepair(const Session& session, launcher::Launcher& launcher, 
       {"the repair of " + victim.node, kPatience, process::Command({"doctor"}), Interrupted},
       [&]() -> absl::StatusOr<bool> {
         findings += ShowFindings(session, launcher.dir(), victim);
-        const auto unhealthy = launcher::Look(launcher).unhealthy;
+        const auto unhealthy = launcher::CollectStatus(launcher).unhealthy;
         if (std::ranges::count(unhealthy, victim.node, &control::UnhealthyCopy::node) != 0) {
           return false;
         }
@@ -159,7 +159,7 @@ absl::Status RunCorrupt(const Session& session, const CorruptOptions& options) {
   ASSIGN_OR_RETURN(std::optional<launcher::DirLock> lock, launcher.Lock());
   RETURN_IF_ERROR(launcher::CheckTakesFaults(launcher.dir()));
   ASSIGN_OR_RETURN(const auto nodes, launcher::ResolveNodes(launcher.dir(), options.target));
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   std::vector<Victim> victims;
   nlohmann::ordered_json files = nlohmann::ordered_json::array();
   for (const std::string& node : nodes) {

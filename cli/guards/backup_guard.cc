@@ -69,7 +69,7 @@ absl::Status BackupGuard::CheckArchive(const absl::StatusOr<Lsn>& commit) {
   const std::string next = IsRunnerDown() ? "start the runner: " + process::Command({"up"})
                                           : process::Command({"doctor"});
   if (!reach.ok()) {
-    const process::Story cause = process::StoryOf(reach.status());
+    const process::Problem cause = process::ProblemOf(reach.status());
     return process::Failed(
         reach.status().code(),
         {absl::StrCat("the ", job_.id().text(), " may lack the last commits"),

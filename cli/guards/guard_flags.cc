@@ -24,7 +24,7 @@ void AddGuardFlags(CLI::App& command, std::initializer_list<servers::Guard> guar
 
 void WarnOfRefusal(const absl::Status& verdict) {
   if (process::ExitCodeOf(verdict) != process::ExitCode::kRefused) return;
-  const process::Story story = process::StoryOf(verdict);
+  const process::Problem story = process::ProblemOf(verdict);
   std::cerr << "warning: it would be refused as things are now: " << story.why
             << "\n  next: " << story.next << "\n";
 }

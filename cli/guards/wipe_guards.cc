@@ -84,7 +84,7 @@ absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string
   if (absl::IsNotFound(volume.status())) return absl::OkStatus();
   auto backup = volume.ok() ? BackupGuard::Of(launcher, *volume) : volume.status();
   if (!backup.ok()) {
-    const process::Story cause = process::StoryOf(backup.status());
+    const process::Problem cause = process::ProblemOf(backup.status());
     return process::Failed(backup.status().code(), {"the backup of " + name + " cannot be checked",
                                                     cause.what, cause.next});
   }
@@ -100,7 +100,7 @@ absl::Status CheckBackupsOf(const launcher::Launcher& launcher, std::span<const 
     absl::Status checked = CheckBackupOf(launcher, names.front(), dry_run);
     if (checked.ok()) continue;
     if (names.size() == 1 || absl::IsCancelled(checked)) return checked;
-    process::Story story = process::StoryOf(checked);
+    process::Problem story = process::ProblemOf(checked);
     absl::StrAppend(&story.why, "; the backups of ", ShortList(names.subspan(1)),
                     " may lack commits too");
     return process::Failed(checked.code(), story);

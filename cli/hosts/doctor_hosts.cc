@@ -68,8 +68,8 @@ void CheckHostedNode(const control::NodePicture& node, Findings& findings) {
   }
 }
 
-void CheckHostedProcesses(const launcher::Launcher& launcher,
-                          const control::ClusterPicture& cluster, Findings& findings) {
+void CheckHostedProcesses(const launcher::Launcher& launcher, const control::ClusterStatus& cluster,
+                          Findings& findings) {
   const bool formed = launcher.record().forming == launcher::Forming::kFormed;
   if (!formed)
     findings.push_back({Severity::kProblem, "the cluster is not formed", "", Command({"up"})});
@@ -82,7 +82,7 @@ void CheckHostedProcesses(const launcher::Launcher& launcher,
     // A compute exits until the cluster is formed.
     if (formed && compute.role == "silent") silent.push_back(compute.record.id);
   }
-  for (process::Story& story : launcher::ExplainUnreachable(launcher, silent)) {
+  for (process::Problem& story : launcher::ExplainUnreachable(launcher, silent)) {
     findings.push_back(
         {Severity::kProblem, std::move(story.what), std::move(story.why), std::move(story.next)});
   }
@@ -159,7 +159,7 @@ Findings ExamineHosts(launcher::Launcher& launcher) {
     return server.endpoint && server.endpoint->pause_after_ms > 0 && !server.problems.empty();
   };
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(8);
-  control::ClusterPicture cluster = LookForDoctor(launcher);
+  control::ClusterStatus cluster = LookForDoctor(launcher);
   while (std::ranges::any_of(cluster.volumes, may_be_waking) &&
          std::chrono::steady_clock::now() < deadline && !launcher.options().interrupted()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(500));

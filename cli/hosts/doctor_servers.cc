@@ -50,7 +50,7 @@ std::optional<Finding> CheckServerPort(const std::string& volume,
 
 }  // namespace
 
-void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckServerPorts(const control::ClusterStatus& cluster, Findings& findings) {
   std::vector<std::future<std::optional<Finding>>> checks;
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::ServerStatus& status = volume.server_status;
@@ -68,7 +68,7 @@ void CheckServerPorts(const control::ClusterPicture& cluster, Findings& findings
   }
 }
 
-void AddServerFindings(const control::ClusterPicture& cluster, Findings& findings) {
+void AddServerFindings(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     const auto candidates = control::CandidatesOf(cluster.callers, volume.name);
     const control::Candidate* active = control::ActiveCandidateOf(candidates, volume.epoch);
@@ -80,7 +80,7 @@ void AddServerFindings(const control::ClusterPicture& cluster, Findings& finding
   }
 }
 
-void CheckRunnersHaveFiles(const control::ClusterPicture& cluster, Findings& findings) {
+void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::JobStatus& job : cluster.jobs.all) {
     if (!job.spec.ok()) continue;
     std::vector<std::string> hosts;
@@ -101,7 +101,7 @@ void CheckRunnersHaveFiles(const control::ClusterPicture& cluster, Findings& fin
 }
 
 void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
-                             const control::ClusterPicture& cluster, Findings& findings) {
+                             const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     for (const control::Candidate& host : control::CandidatesOf(cluster.callers, volume.name)) {
       if (!host.fitness || host.fitness->bundle <= record.deployment.serial) continue;

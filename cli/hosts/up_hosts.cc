@@ -62,7 +62,7 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
 void ReportTroubles(const Session& session, const launcher::Launcher& launcher) {
   nlohmann::ordered_json troubles = nlohmann::ordered_json::array();
   for (const absl::Status& trouble : launcher.troubles()) {
-    const process::Story story = process::StoryOf(trouble);
+    const process::Problem story = process::ProblemOf(trouble);
     troubles.push_back({{"what", story.what}, {"why", story.why}, {"next", story.next}});
     if (!session.json) std::cerr << "hexad: " << trouble.message() << "\n";
   }
@@ -79,7 +79,7 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
     ReportTroubles(session, launcher);
     return servers.status();
   }
-  control::ClusterPicture cluster = launcher::Look(launcher);
+  control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   FindRoles(launcher, cluster);
   if (session.json) session.Print(StatusJson(cluster));
   ReportTroubles(session, launcher);

@@ -28,7 +28,7 @@ using control::JobsPicture;
 using control::JobStatus;
 using control::ProcessState;
 using process::Command;
-using process::Story;
+using process::Problem;
 using quorum::VolumeRole;
 
 constexpr Duration kStalledLag = Duration::Seconds(30);  // besides a backup's interval
@@ -44,7 +44,7 @@ std::string SpanText(Duration span) {
 }
 
 std::string OneLine(const std::string& error) {
-  const Story story = process::StoryOf(absl::UnknownError(error));
+  const Problem story = process::ProblemOf(absl::UnknownError(error));
   return absl::StrReplaceAll(story.why.empty() ? story.what : story.what + ": " + story.why,
                              {{"\n", " "}});
 }
@@ -80,7 +80,7 @@ class JobDescriber {
     return process::LogCommandOn(report.runner, "hexad-runner");
   }
 
-  void Fail(const std::string& state, Story story) {
+  void Fail(const std::string& state, Problem story) {
     text_.state = state;
     parts_.push_back(state);
     text_.problems.push_back(std::move(story));
@@ -100,8 +100,8 @@ class JobDescriber {
   }
 
   void DescribeDown() {
-    Story story{name_ + " does not run", "no runner reports it, or there is no write quorum",
-                "on each host: systemctl enable --now hexad-runner"};
+    Problem story{name_ + " does not run", "no runner reports it, or there is no write quorum",
+                  "on each host: systemctl enable --now hexad-runner"};
     if (jobs_.runner == ProcessState::kUp) {
       story.next = Command({"logs", launcher::kRunner});
     } else if (jobs_.runner.has_value()) {
@@ -297,7 +297,7 @@ void PrintJobs(const JobsPicture& jobs, bool colour, std::ostream& out) {
   for (const JobStatus& job : jobs.all) {
     const JobText text = DescribeJob(job, jobs);
     out << text.summary << "\n";
-    for (const Story& problem : text.problems) {
+    for (const Problem& problem : text.problems) {
       out << "  " << Paint("Problem:", Colour::kWarning, colour) << " " << problem.what << ": "
           << problem.why << ".  Next: " << problem.next << "\n";
     }

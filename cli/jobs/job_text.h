@@ -15,8 +15,8 @@ struct JobText {
   std::string state = {};
   std::string summary =
       {};  // "Backup of pg: 0.6 s behind, back to TIME, no gaps, verified 3 h ago"
-  std::vector<process::Story> problems = {};  // empty if it is healthy
-  std::vector<process::Story> notes = {};
+  std::vector<process::Problem> problems = {};  // empty if it is healthy
+  std::vector<process::Problem> notes = {};
 };
 // Of `jobs` it uses only the time and the runner.
 JobText DescribeJob(const control::JobStatus& job, const control::JobsPicture& jobs);

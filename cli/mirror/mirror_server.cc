@@ -102,7 +102,7 @@ absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launch
   auto server = StartSavedServer(launcher, arguments);
   if (server.ok()) return server;
   if (Interrupted()) return absl::CancelledError(interrupted);
-  const std::string next = process::StoryOf(server.status()).next;
+  const std::string next = process::ProblemOf(server.status()).next;
   return process::Failed(server.status().code(),
                          {outcome + ", but its server did not start", ReasonOf(server.status()),
                           next.empty() ? again : next});

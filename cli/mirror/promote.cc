@@ -32,10 +32,10 @@ absl::Status RefusePromotion(const Session& session, const quorum::Manifest& our
                              const std::vector<control::Peer>& peers) {
   const std::string& volume = ours.name;
   const std::string force = process::Command({"mirror", "promote", volume, "--force"});
-  process::Story story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
-                                    peers.empty() ? "the old primary" : peers.front().label,
-                                    " may still take writes"),
-                       "mirroring is stopped, so the old primary would never be demoted", force};
+  process::Problem story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
+                                      peers.empty() ? "the old primary" : peers.front().label,
+                                      " may still take writes"),
+                         "mirroring is stopped, so the old primary would never be demoted", force};
   if (peers.empty()) return process::Refused(story);
   const auto old = Region::Of(launcher::JobCluster::Open(peers.front(), session.LauncherOptions()));
   const auto theirs = old.ok() ? old->Inspect(volume) : old.status();

@@ -32,10 +32,10 @@ absl::StatusOr<quorum::Manifest> Region::Inspect(const std::string& volume) cons
   };
   return process::Failed(
       manifest.status().code(),
-      is_unknown ? process::Story{absl::StrCat(label(), " has no volume ", volume), "",
-                                  command({"volume", "list"})}
-                 : process::Story{absl::StrCat("cannot read volume ", volume, " of ", label()),
-                                  std::string(manifest.status().message()), command({"status"})});
+      is_unknown ? process::Problem{absl::StrCat(label(), " has no volume ", volume), "",
+                                    command({"volume", "list"})}
+                 : process::Problem{absl::StrCat("cannot read volume ", volume, " of ", label()),
+                                    std::string(manifest.status().message()), command({"status"})});
 }
 
 absl::StatusOr<control::MirrorSpec> Region::Peers(const quorum::Manifest& volume) const {
@@ -77,13 +77,13 @@ bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster) {
 control::JobId MirrorJob(const std::string& volume) { return {control::JobKind::kMirror, volume}; }
 
 std::string ReasonOf(const absl::Status& status) {
-  const process::Story story = process::StoryOf(status);
+  const process::Problem story = process::ProblemOf(status);
   return story.why.empty() ? story.what : absl::StrCat(story.what, ": ", story.why);
 }
 
 void WarnThat(const std::string& what, const absl::Status& status) {
   if (status.ok()) return;
-  const std::string next = process::StoryOf(status).next;
+  const std::string next = process::ProblemOf(status).next;
   std::cerr << "warning: " << what << ": " << ReasonOf(status) << (next.empty() ? "" : "\n  next: ")
             << next << "\n";
 }

@@ -83,7 +83,7 @@ absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Regi
     return started.status();
   });
   if (status.ok()) return started;
-  const process::Story story{
+  const process::Problem story{
       absl::StrCat("volume ", volume, " cannot follow ", source.label()), ReasonOf(status),
       absl::IsAlreadyExists(status)
           ? "if you do not need it: " + process::Command({"volume", "drop", volume})

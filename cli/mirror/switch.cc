@@ -109,7 +109,7 @@ class SwitchRun {
           absl::StrCat("interrupted; ", old_.label(), " is still the primary"));
     }
     const auto theirs = old_.Inspect(volume_);
-    process::Story story{"", ReasonOf(failure), Again()};
+    process::Problem story{"", ReasonOf(failure), Again()};
     if (theirs.ok() && !theirs->replication.is_primary()) {
       story.what =
           absl::StrCat("the switch is unfinished, and volume ", volume_, " has no primary");
@@ -124,7 +124,7 @@ class SwitchRun {
       return process::Failed(failure.code(), story);
     }
     story.what = absl::StrCat("the switch failed, and ", old_.label(), " is still the primary");
-    if (std::string next = process::StoryOf(failure).next; !next.empty())
+    if (std::string next = process::ProblemOf(failure).next; !next.empty())
       story.next = std::move(next);
     const bool is_refusal = process::ExitCodeOf(failure) == process::ExitCode::kRefused;
     return is_refusal ? process::Refused(story) : process::Failed(failure.code(), story);

@@ -51,8 +51,8 @@ std::string EndpointSummary(const control::VolumePicture& volume) {
 
 }  // namespace
 
-std::vector<process::Story> ReplicaProblems(const control::VolumePicture& volume) {
-  std::vector<process::Story> problems;
+std::vector<process::Problem> ReplicaProblems(const control::VolumePicture& volume) {
+  std::vector<process::Problem> problems;
   for (const control::ReplicaStatus& replica : volume.replicas) {
     if (!replica.problem.what.empty()) problems.push_back(replica.problem);
   }
@@ -99,7 +99,7 @@ void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostre
                   replica.local_bytes ? Bytes(*replica.local_bytes) : "-"});
   }
   table.Print(out, colour);
-  for (const process::Story& problem : ReplicaProblems(volume)) {
+  for (const process::Problem& problem : ReplicaProblems(volume)) {
     out << "  " << Paint("Replica:", Colour::kWarning, colour) << " " << problem.what
         << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next << "\n";
   }
@@ -109,7 +109,7 @@ nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {
   auto replicas = nlohmann::ordered_json::array();
   for (const control::ReplicaStatus& replica : volume.replicas) {
     nlohmann::ordered_json problem;
-    if (const process::Story& story = replica.problem; !story.what.empty()) {
+    if (const process::Problem& story = replica.problem; !story.what.empty()) {
       problem = {{"what", story.what}, {"why", story.why}, {"next", story.next}};
     }
     replicas.push_back({{"name", replica.name},

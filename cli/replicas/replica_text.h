@@ -10,7 +10,7 @@
 
 namespace hexad::cli {
 
-std::vector<process::Story> ReplicaProblems(const control::VolumePicture& volume);
+std::vector<process::Problem> ReplicaProblems(const control::VolumePicture& volume);
 // One sentence, such as "2 of 3 replicas serve reads, at most 4 ms behind; shop.3 is lagging."
 // Empty without replicas, and while they are all paused.
 std::string ReplicaSummary(const control::VolumePicture& volume);

@@ -34,7 +34,7 @@ std::set<std::string> LaggingNodes(const control::VolumePicture& volume) {
 
 // Members keep log for peers that lack it, and for followers.
 std::set<std::string> LogHolders(const control::VolumePicture& volume,
-                                 const control::ClusterPicture& cluster) {
+                                 const control::ClusterStatus& cluster) {
   std::set<std::string> holders = LaggingNodes(volume);
   for (const control::JobStatus& job : cluster.jobs.all) {
     if (job.spec.ok() && job.spec->replication() == nullptr && job.id.volume == volume.name)
@@ -44,7 +44,7 @@ std::set<std::string> LogHolders(const control::VolumePicture& volume,
 }
 
 std::set<std::string> ClonesOf(const control::SpaceUsage& usage,
-                               const control::ClusterPicture& cluster) {
+                               const control::ClusterStatus& cluster) {
   std::set<std::string> clones;
   for (const control::VolumePicture& other : cluster.volumes) {
     if (usage.clones.contains(other.timeline)) clones.insert(other.name);
@@ -61,7 +61,7 @@ std::string RemedyForLog(const control::VolumePicture& volume) {
 
 std::vector<SpaceHolder> HoldersOf(const control::VolumePicture& volume,
                                    const control::SpaceUsage& usage,
-                                   const control::ClusterPicture& cluster) {
+                                   const control::ClusterStatus& cluster) {
   const std::string of = " of " + volume.name;
   SpaceHolder for_clones{
       usage.clone_bytes,
@@ -81,7 +81,7 @@ std::vector<SpaceHolder> HoldersOf(const control::VolumePicture& volume,
 }
 
 std::vector<Cell> UsageRow(const control::VolumePicture& volume, const control::SpaceUsage& usage,
-                           const control::ClusterPicture& cluster) {
+                           const control::ClusterStatus& cluster) {
   const std::set<std::string> clones = ClonesOf(usage, cluster);
   const auto swept = [&](uint64_t bytes) { return usage.swept ? Bytes(bytes) : std::string("-"); };
   const std::string freed = absl::StrCat(clones.empty() ? "" : ">= ", Bytes(usage.FreedByDrop()));
@@ -98,7 +98,7 @@ std::vector<Cell> UsageRow(const control::VolumePicture& volume, const control::
 
 }  // namespace
 
-std::optional<SpaceHolder> LargestSpaceHolder(const control::ClusterPicture& cluster) {
+std::optional<SpaceHolder> LargestSpaceHolder(const control::ClusterStatus& cluster) {
   const control::VolumePicture dropped{.name = "a dropped volume"};
   std::optional<SpaceHolder> largest;
   for (const auto& [timeline, usage] : cluster.usage) {
@@ -113,7 +113,7 @@ std::optional<SpaceHolder> LargestSpaceHolder(const control::ClusterPicture& clu
   return largest;
 }
 
-void PrintSpaceUsage(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintSpaceUsage(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
   std::vector<Column> columns = {{"VOLUME"}};
   for (const char* title :
        {"TOTAL", "LIVE", "HISTORY", "FOR CLONES", "HELD", "LOG", "GARBAGE", "DROP FREES"}) {

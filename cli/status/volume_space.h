@@ -17,8 +17,8 @@ struct SpaceHolder {
 };
 
 // Nothing before the first sweep.
-std::optional<SpaceHolder> LargestSpaceHolder(const control::ClusterPicture& cluster);
+std::optional<SpaceHolder> LargestSpaceHolder(const control::ClusterStatus& cluster);
 
-void PrintSpaceUsage(const control::ClusterPicture& cluster, bool colour, std::ostream& out);
+void PrintSpaceUsage(const control::ClusterStatus& cluster, bool colour, std::ostream& out);
 
 }  // namespace hexad::cli

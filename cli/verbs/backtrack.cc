@@ -142,7 +142,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const AccessWatch watch(*launcher, options.volume);
   const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
-  if (!went.ok() && !process::StoryOf(went.status()).next.empty()) return went.status();
+  if (!went.ok() && !process::ProblemOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());
   const v1::BacktrackAnswer* const done = &went->volume;
   if (session.json) {

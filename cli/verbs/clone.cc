@@ -49,7 +49,7 @@ struct CloneOptions {
 };
 
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
-  if (!process::StoryOf(why).next.empty()) return why;
+  if (!process::ProblemOf(why).next.empty()) return why;
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
                                ? process::Command({"volume", "list"})
                                : process::Command({"history", options.volume});
@@ -59,7 +59,7 @@ absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
 
 // What the clone's own keys hold on all disks; nothing if its segments do not tell.
 std::optional<uint64_t> CopiedBytes(launcher::Launcher& launcher, const std::string& clone) {
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   const auto volume = std::ranges::find(cluster.volumes, clone, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return std::nullopt;
   return volume->own_bytes;

@@ -34,7 +34,7 @@ struct ConsoleOptions {
 
 // A cluster that is down may have any volume: the page can start it.
 absl::Status CheckExists(launcher::Launcher& launcher, const std::string& volume) {
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   const bool found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name) !=
                      cluster.volumes.end();
   if (found || !control::CheckVolumesKnown(cluster).ok()) return absl::OkStatus();

@@ -46,10 +46,10 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
   Findings findings = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
   const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
-  for (const process::Story& problem : servers.problems) {
+  for (const process::Problem& problem : servers.problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
-  for (const process::Story& note : servers.notes) {
+  for (const process::Problem& note : servers.notes) {
     findings.push_back({Severity::kNote, note.what, note.why, note.next});
   }
   if (session.json) {

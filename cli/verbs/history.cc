@@ -30,14 +30,14 @@ nlohmann::ordered_json TimeJson(int64_t time_us) {
 }
 
 // The volume that a timeline belongs to; null for one that was dropped.
-nlohmann::ordered_json VolumeJson(const control::ClusterPicture& cluster, uint64_t timeline) {
+nlohmann::ordered_json VolumeJson(const control::ClusterStatus& cluster, uint64_t timeline) {
   const auto volume =
       std::ranges::find(cluster.volumes, timeline, &control::VolumePicture::timeline);
   if (volume == cluster.volumes.end()) return nullptr;
   return volume->name;
 }
 
-nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterPicture& cluster) {
+nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterStatus& cluster) {
   nlohmann::ordered_json json{{"epoch", node.epoch},
                               {"volume", VolumeJson(cluster, node.timeline)},
                               {"how", NameOf(node.how)},
@@ -56,7 +56,7 @@ nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterPic
 }
 
 nlohmann::ordered_json ClonesJson(control::VolumeView& view,
-                                  const control::ClusterPicture& cluster) {
+                                  const control::ClusterStatus& cluster) {
   nlohmann::ordered_json clones = nlohmann::ordered_json::array();
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.parent_timeline != view.state().timeline()) continue;
@@ -99,7 +99,7 @@ void PrintBranches(const std::vector<HiddenBranch>& branches, const std::string&
 
 void PrintJson(const Session& session, launcher::Launcher& launcher, control::VolumeView& view,
                const DatedHistory& dated) {
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   const v1::VolumeState& state = view.state();
   const v1::History& history = state.history();
   const v1::Commit oldest = OldestCommit(view);

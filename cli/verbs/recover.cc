@@ -230,7 +230,7 @@ absl::Status GetConsentForPages(const Session& session, const RecoverOptions& op
                                 const LostVolumes& lost) {
   if (std::ranges::none_of(lost, [](const auto& volume) { return volume.pages.ok(); }))
     return absl::OkStatus();
-  if (!options.unsafe) return process::Refused(LostPagesStory());
+  if (!options.unsafe) return process::Refused(LostPagesProblem());
   return Confirm(session, options,
                  "Store zeros in these pages? If their volume has a writer, all writers stop.");
 }
@@ -264,7 +264,7 @@ absl::Status RecoverPages(const Session& session, const RecoverOptions& options,
                                                                   : ScanScope::kDamagedVolumes));
   if (GetConsentForPages(session, options, lost).ok())
     return ZeroLostPages(session, launcher, lost);
-  return process::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
+  return process::Failed(absl::StatusCode::kDataLoss, LostPagesProblem());
 }
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,

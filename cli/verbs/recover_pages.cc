@@ -73,7 +73,7 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
                                "; the list is in ", launcher::ZeroedPagesFile(launcher.dir())));
       continue;
     }
-    const process::Story cause = process::StoryOf(zeroed);
+    const process::Problem cause = process::ProblemOf(zeroed);
     const std::string retry = "retry: " + process::Command({"recover", "--unsafe"});
     first_failure.Update(process::Failed(
         absl::StatusCode::kDataLoss,
@@ -84,7 +84,7 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
   return first_failure;
 }
 
-process::Story LostPagesStory() {
+process::Problem LostPagesProblem() {
   return {"some pages are damaged on every copy", "reads of them fail; all other pages are served",
           "restore a backup, or store zeros in them: " + process::Command({"recover", "--unsafe"})};
 }

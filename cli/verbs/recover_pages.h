@@ -19,6 +19,6 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
                            const LostVolumes& volumes);
 
 // For a user who has not passed --unsafe.
-process::Story LostPagesStory();
+process::Problem LostPagesProblem();
 
 }  // namespace hexad::cli

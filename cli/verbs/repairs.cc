@@ -42,7 +42,7 @@ nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                    {"expected_ms", cost.ExpectedMs(record.fill_rate)}}},
                                  {"refused", nullptr}};
   if (const absl::Status refusal = cost.Check(false); !refusal.ok()) {
-    const process::Story story = process::StoryOf(refusal);
+    const process::Problem story = process::ProblemOf(refusal);
     json["refused"] = {
         {"what", story.what}, {"why", story.why}, {"can_be_forced", cost.impossible.ok()}};
   }

@@ -50,7 +50,7 @@ void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
 struct Cancellation {
   std::string what;
   std::function<bool(const compute::RepairState&)> is_ordered;
-  process::Story if_not_ordered;
+  process::Problem if_not_ordered;
   std::function<absl::StatusOr<control::RepairGoal>(control::Repairs&)> cancel;
   std::string done;
   std::string why_not_wait = {};  // empty if the end can be awaited

@@ -33,7 +33,8 @@ std::string MoveText(const Move& move, const control::RepairCost& cost,
 // A move takes no copy away, so each volume can lose as much meanwhile as it can now.
 void DescribeMove(const Session& session, launcher::Launcher& launcher, const Move& move,
                   const control::RepairCost& cost) {
-  const launcher::Costs costs{.volumes = control::CostOfLosing(launcher::Look(launcher), {})};
+  const launcher::Costs costs{.volumes =
+                                  control::CostOfLosing(launcher::CollectStatus(launcher), {})};
   if (session.json) {
     session.Add("volumes_after", CostsJson(costs).at("volumes_after"));
     return;
@@ -135,7 +136,7 @@ nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
                      "; or rebuild it: ", process::Command({"wipe", node.id}));
     session.Say(absl::StrCat(
         node.id, "'s store has failed permanently, and ",
-        ordered.ok() ? "other nodes take its segments" : process::StoryOf(ordered).what,
+        ordered.ok() ? "other nodes take its segments" : process::ProblemOf(ordered).what,
         ".  Next: ", next));
     stopped.push_back({{"node", node.id}, {"replaced", ordered.ok()}, {"next", next}});
   }

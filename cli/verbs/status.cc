@@ -36,7 +36,7 @@ struct StatusFlags {
 };
 
 void ShowOnce(const Session& session, launcher::Launcher& launcher) {
-  control::ClusterPicture cluster = launcher::Look(launcher);
+  control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   FindOldest(launcher, cluster);
   FindRoles(launcher, cluster);
   if (session.json) {

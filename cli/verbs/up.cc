@@ -43,7 +43,7 @@ std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, doub
 }
 
 // Old log stays on the disks, so that volumes can go back: how much that may become.
-std::string RetainedLog(const control::ClusterPicture& cluster) {
+std::string RetainedLog(const control::ClusterStatus& cluster) {
   uint64_t on_each_node = 0;
   uint64_t on_all = 0;
   const control::VolumePicture* most = nullptr;
@@ -66,14 +66,14 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
 }
 
 // A client may have asked for a database since: its volume is being opened, and is not waited for.
-bool IsOpenedOnDemand(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
+bool IsOpenedOnDemand(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
                       const std::vector<std::string>& awaited) {
   return volume.mode == "opening" && std::ranges::count(awaited, volume.name) == 0 &&
          control::SlackOf(volume, cluster).can_write;
 }
 
 // A process that did not start is no failure of the whole while every volume takes writes.
-absl::Status CheckServes(const control::ClusterPicture& cluster,
+absl::Status CheckServes(const control::ClusterStatus& cluster,
                          const std::vector<std::string>& awaited) {
   std::string why;
   if (cluster.compute != launcher::ProcessState::kUp) why = "the compute is not running";
@@ -90,9 +90,9 @@ absl::Status CheckServes(const control::ClusterPicture& cluster,
 }
 
 // Nodes that just started need a moment. Wait longer only if a volume cannot write without them.
-control::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
+control::ClusterStatus LookAfterCatchUp(launcher::Launcher& launcher) {
   const auto soon = std::chrono::steady_clock::now() + std::chrono::seconds(2);
-  return launcher::LookUntil(launcher, [&](const control::ClusterPicture& cluster) {
+  return launcher::LookUntil(launcher, [&](const control::ClusterStatus& cluster) {
     const bool settled = std::ranges::all_of(cluster.unhealthy, [](const auto& copy) {
       return copy.state == control::CopyState::kFull || copy.state == control::CopyState::kDamaged;
     });
@@ -103,10 +103,10 @@ control::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
 
 // A node whose disk refused a write asks it again each second: whoever has just mended the cause
 // shall not be told that writes have stopped.
-control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
-                                               launcher::Launcher& launcher) {
+control::ClusterStatus LookOnceDisksWereAsked(const Session& session,
+                                              launcher::Launcher& launcher) {
   constexpr process::Millis kAsked{3'000};
-  control::ClusterPicture cluster;
+  control::ClusterStatus cluster;
   process::WaitUntil(
       {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
@@ -133,13 +133,13 @@ void PrintStartErrors(const launcher::Launcher& launcher) {
 }
 
 // PrintStartErrors shows these, with their log excerpts.
-control::ClusterPicture WithoutStartErrors(control::ClusterPicture cluster,
-                                           const launcher::Launcher& launcher) {
+control::ClusterStatus WithoutStartErrors(control::ClusterStatus cluster,
+                                          const launcher::Launcher& launcher) {
   for (const absl::Status& trouble : launcher.troubles()) {
-    const std::string what = process::StoryOf(trouble).what;
+    const std::string what = process::ProblemOf(trouble).what;
     for (control::VolumePicture& volume : cluster.volumes) {
       std::erase_if(volume.server_status.problems,
-                    [&](const process::Story& problem) { return problem.what == what; });
+                    [&](const process::Problem& problem) { return problem.what == what; });
     }
   }
   return cluster;
@@ -187,7 +187,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   session.Say(WhatStarted(*launcher, servers->count, took.count()));
   const nlohmann::ordered_json stopped_stores = ReplaceStoppedStores(session, *launcher);
-  control::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
+  control::ClusterStatus cluster = LookOnceDisksWereAsked(session, *launcher);
   FindRoles(*launcher, cluster);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
@@ -195,7 +195,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     status["stopped_stores"] = stopped_stores;
     status["troubles"] = nlohmann::ordered_json::array();
     for (const absl::Status& trouble : launcher->troubles()) {
-      const process::Story story = process::StoryOf(trouble);
+      const process::Problem story = process::ProblemOf(trouble);
       status["troubles"].push_back(
           {{"what", story.what}, {"why", story.why}, {"next", story.next}});
     }

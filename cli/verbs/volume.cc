@@ -80,8 +80,8 @@ absl::Status Explained(const absl::Status& status, const std::string& what,
 }
 
 // Every volume that there is: UNAVAILABLE if so few nodes answer that one may be missed.
-absl::StatusOr<control::ClusterPicture> LookAt(launcher::Launcher& launcher) {
-  control::ClusterPicture cluster = launcher::Look(launcher);
+absl::StatusOr<control::ClusterStatus> LookAt(launcher::Launcher& launcher) {
+  control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
   return cluster;
 }
@@ -115,7 +115,7 @@ absl::Status RunList(const Session& session) {
   auto looked = LookAt(*launcher);
   if (!looked.ok()) return looked.status();
   FindRoles(*launcher, *looked);
-  const control::ClusterPicture& cluster = *looked;
+  const control::ClusterStatus& cluster = *looked;
   if (session.json) {
     session.Print({{"volumes", StatusJson(cluster)["volumes"]}});
     return absl::OkStatus();
@@ -183,7 +183,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   if (!launcher.ok()) return launcher.status();
   auto looked = LookAt(*launcher);
   if (!looked.ok()) return looked.status();
-  control::ClusterPicture& cluster = *looked;
+  control::ClusterStatus& cluster = *looked;
   std::erase_if(cluster.volumes, [&](const auto& volume) { return volume.name != name; });
   if (cluster.volumes.empty()) return launcher::UnknownVolume(name);
   FindOldest(*launcher, cluster);

@@ -54,7 +54,7 @@ const char* WhatOutlivesJob(control::JobKind kind) {
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
 absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
                       const std::string& name) {
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   RETURN_IF_ERROR(control::CheckVolumesKnown(cluster));
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return launcher::UnknownVolume(name);

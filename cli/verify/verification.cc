@@ -18,7 +18,7 @@ namespace {
 
 // How far the volume was ever written, as a read quorum of its segments knows it; and at least as
 // far as the ack log. UNAVAILABLE if too few answer to tell: nothing must pass for compared then.
-absl::StatusOr<uint64_t> PagesToCompare(const control::ClusterPicture& cluster,
+absl::StatusOr<uint64_t> PagesToCompare(const control::ClusterStatus& cluster,
                                         const std::string& volume, const workload::AckCheck* acks) {
   if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
   const auto found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
@@ -66,7 +66,7 @@ void SettleAcks(PinnedVolume& pinned, workload::AckCheck& acks) {
 }
 
 // A manifest only says where to ask first.
-void TellMembers(const control::ClusterPicture& cluster, SegmentReader& reader) {
+void TellMembers(const control::ClusterStatus& cluster, SegmentReader& reader) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     for (const control::PgPicture& pg : volume.pgs) reader.Learn(pg.membership);
   }
@@ -75,7 +75,7 @@ void TellMembers(const control::ClusterPicture& cluster, SegmentReader& reader) 
   }
 }
 
-control::ScrubPicture ScrubOf(const control::ClusterPicture& cluster) {
+control::ScrubPicture ScrubOf(const control::ClusterStatus& cluster) {
   control::ScrubPicture all;
   bool first = true;
   for (const control::NodePicture& node : cluster.nodes) {
@@ -126,7 +126,7 @@ absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRe
   hooks.progress = [&](uint64_t done, uint64_t of) { progress.Set(done, of); };
   if (acks) hooks.seen = [&](PageNo page, std::string_view bytes) { acks->Show(page, bytes); };
   SegmentReader reader(launcher.cluster(), pinned->cluster->id(), pinned->read_point);
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   const auto pages = PagesToCompare(cluster, request.volume, acks ? &*acks : nullptr);
   if (!pages.ok()) return pages.status();
   TellMembers(cluster, reader);

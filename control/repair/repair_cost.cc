@@ -38,7 +38,7 @@ std::string LackOfMembers(const compute::ClusterHealth& health, const std::strin
 }
 
 // The nodes need some seconds to notice an injected partition.
-std::set<std::string> WithNodesCutOff(const ClusterPicture& cluster, const std::string& writer,
+std::set<std::string> WithNodesCutOff(const ClusterStatus& cluster, const std::string& writer,
                                       const ProcessNames& nodes) {
   std::set<std::string> lost(nodes.begin(), nodes.end());
   for (const NodePicture& node : cluster.nodes) {
@@ -48,7 +48,7 @@ std::set<std::string> WithNodesCutOff(const ClusterPicture& cluster, const std::
 }
 
 // Names the volume that would have the fewest healthy copies, unless all keep a write quorum.
-std::string LackOfHealthyCopies(const ClusterPicture& cluster, const ProcessNames& wiped) {
+std::string LackOfHealthyCopies(const ClusterStatus& cluster, const ProcessNames& wiped) {
   if (!cluster.health.vanished.empty()) {
     return absl::StrCat("it may hold the last copy of volume ", cluster.health.vanished.front(),
                         ", which was not found");
@@ -151,7 +151,7 @@ bool HoldsPlace(const compute::PgHealth& pg, const std::string& node) {
 absl::Status FindTakers(const compute::ClusterHealth& health, const Move& move,
                         std::set<std::string>& takers) {
   const std::string& az = health.nodes.at(NodeId(move.node)).az.value();
-  process::Story none{
+  process::Problem none{
       absl::StrCat("no node can take the segments of ", move.node),
       move.by.empty() ? "" : WhyUnfit(health, NodeId(move.by), move),
       absl::StrCat("add one: ", process::Command({"node", "add", "ID", "--az", az}))};
@@ -194,7 +194,7 @@ int64_t RepairCost::ExpectedMs(uint32_t fill_rate) const {
   return kDecisionsMs + static_cast<int64_t>(bytes / (rate * 1'000));
 }
 
-RepairCost CostOfWipe(const ClusterPicture& cluster, const ProcessNames& nodes,
+RepairCost CostOfWipe(const ClusterStatus& cluster, const ProcessNames& nodes,
                       const std::string& target) {
   RepairCost cost = CostOfCopying(cluster.health, nodes);
   const std::string votes = LackOfVoters(cluster.health, nodes);

@@ -29,7 +29,7 @@ struct RepairCost {
 
 // Unwise unless every timeline on these nodes keeps a write quorum of healthy copies, and every
 // register a write quorum of voters. `target` is as the user wrote it.
-RepairCost CostOfWipe(const ClusterPicture& cluster, const ProcessNames& nodes,
+RepairCost CostOfWipe(const ClusterStatus& cluster, const ProcessNames& nodes,
                       const std::string& target);
 
 // A node gives its segments to other nodes of its AZ.

@@ -29,7 +29,7 @@ void CandidateText(process::JsonValue json, std::string& text) {
   text = WithoutControlCharacters(text);
 }
 
-void CandidateStory(process::JsonValue json, process::Story& story) {
+void CandidateProblem(process::JsonValue json, process::Problem& story) {
   CandidateText(json.At(0), story.what);
   CandidateText(json.At(1), story.why);
   CandidateText(json.At(2), story.next);
@@ -58,7 +58,7 @@ void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) 
   json.Optional("lag_us", replica.status.lag_us, process::Unsigned());
   json.Optional("base_age_ms", replica.status.base_age_ms, process::Unsigned());
   json.Optional("local_bytes", replica.status.local_bytes, process::Unsigned());
-  json.Field("problem", replica.status.problem, CandidateStory);
+  json.Field("problem", replica.status.problem, CandidateProblem);
   json.Field("is_used", replica.is_used);
   json.Field("has_failed", replica.has_failed);
 }
@@ -70,14 +70,14 @@ void ServerNeedsFields(process::JsonValue json, ServerNeeds& needs) {
 
 void HostFitnessFields(process::JsonValue json, HostFitness& fitness) {
   json.Field("bundle", fitness.bundle, process::Unsigned(INT32_MAX));
-  json.Optional("obstacle", fitness.obstacle, CandidateStory);
+  json.Optional("obstacle", fitness.obstacle, CandidateProblem);
   json.Optional("needs", fitness.needs, ServerNeedsFields);
 }
 
 void CandidateOptionFields(process::JsonValue json, CandidateOptionReport& options) {
   json.Field("state", options.state, process::NamesUpTo(OptionState::kRefused));
   json.OmittedIf(options.state != OptionState::kRefused, "refusal", options.refusal,
-                 CandidateStory);
+                 CandidateProblem);
   json.Field("version", options.version, CandidateText);
 }
 
@@ -85,21 +85,21 @@ void CandidateFields(process::JsonValue json, Candidate& candidate) {
   json.Field("phase", candidate.phase, process::NamesUpTo(CandidatePhase::kStopping));
   json.Field("generation", candidate.generation, process::Unsigned());
   json.Field("epoch", candidate.epoch, process::Unsigned());
-  json.Field("failure", candidate.failure, CandidateStory);
-  json.Field("incident", candidate.incident, CandidateStory);
+  json.Field("failure", candidate.failure, CandidateProblem);
+  json.Field("incident", candidate.incident, CandidateProblem);
   json.Field("notice", candidate.notice, CandidateText);
   json.Optional("endpoint", candidate.endpoint, CandidateEndpointFields);
   json.Optional("fitness", candidate.fitness, HostFitnessFields);
   json.OmittedIf(!candidate.is_clone, "is_clone", candidate.is_clone);
   json.Optional("replica", candidate.replica, CandidateReplicaFields);
   json.Optional("options", candidate.options, CandidateOptionFields);
-  json.OmittedIfEmpty("problems", candidate.findings.problems, process::ListOf(CandidateStory));
-  json.OmittedIfEmpty("notes", candidate.findings.notes, process::ListOf(CandidateStory));
+  json.OmittedIfEmpty("problems", candidate.findings.problems, process::ListOf(CandidateProblem));
+  json.OmittedIfEmpty("notes", candidate.findings.notes, process::ListOf(CandidateProblem));
 }
 
 std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
-  process::Story& failure = candidate.failure;
-  process::Story& incident = candidate.incident;
+  process::Problem& failure = candidate.failure;
+  process::Problem& incident = candidate.incident;
   std::vector<std::string*> texts = {&failure.what,    &failure.why,  &failure.next,
                                      &incident.what,   &incident.why, &incident.next,
                                      &candidate.notice};
@@ -116,13 +116,13 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
                  {&status.state, &status.problem.what, &status.problem.why, &status.problem.next});
   }
   if (candidate.options) {
-    process::Story& refusal = candidate.options->refusal;
+    process::Problem& refusal = candidate.options->refusal;
     texts.insert(texts.end(),
                  {&refusal.what, &refusal.why, &refusal.next, &candidate.options->version});
   }
-  for (std::vector<process::Story>* stories :
+  for (std::vector<process::Problem>* stories :
        {&candidate.findings.problems, &candidate.findings.notes}) {
-    for (process::Story& story : *stories)
+    for (process::Problem& story : *stories)
       texts.insert(texts.end(), {&story.what, &story.why, &story.next});
   }
   for (std::string* text : texts) {

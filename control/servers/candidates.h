@@ -60,9 +60,9 @@ struct ServerNeeds {
 };
 
 struct HostFitness {
-  int bundle = 0;                               // its serial; 0: the host has none
-  std::optional<process::Story> obstacle = {};  // why it is not fit to serve; without `what`
-  std::optional<ServerNeeds> needs = {};        // while it serves
+  int bundle = 0;                                 // its serial; 0: the host has none
+  std::optional<process::Problem> obstacle = {};  // why it is not fit to serve; without `what`
+  std::optional<ServerNeeds> needs = {};          // while it serves
 };
 
 // Whether a running server has the options of the spec that its candidate follows.
@@ -71,25 +71,25 @@ const char* NameOf(OptionState state);
 
 struct CandidateOptionReport {
   OptionState state = OptionState::kApplied;
-  process::Story refusal = {};
+  process::Problem refusal = {};
   std::string version = {};  // "PostgreSQL 15.18", when this host last served
 };
 
 // For doctor, about a server that runs. Nothing waits for them to end, because a restart is no sure remedy.
 struct ServerFindings {
-  std::vector<process::Story> problems = {};
-  std::vector<process::Story> notes = {};
+  std::vector<process::Problem> problems = {};
+  std::vector<process::Problem> notes = {};
 };
 
 struct Candidate {
   std::string name = {};     // its advertised host; an IPv6 address has no brackets
   std::string machine = {};  // Caller::host
   CandidatePhase phase = CandidatePhase::kIdle;
-  uint64_t generation = 0;       // of the spec that it follows; 0: none
-  uint32_t epoch = 0;            // of its mount; 0: none
-  process::Story failure = {};   // of its last start of this generation, until one succeeds
-  process::Story incident = {};  // a recent crash or hang, or a failure under earlier settings
-  std::string notice = {};       // about its running server, or about why it could not take over
+  uint64_t generation = 0;         // of the spec that it follows; 0: none
+  uint32_t epoch = 0;              // of its mount; 0: none
+  process::Problem failure = {};   // of its last start of this generation, until one succeeds
+  process::Problem incident = {};  // a recent crash or hang, or a failure under earlier settings
+  std::string notice = {};         // about its running server, or about why it could not take over
   std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
   std::optional<HostFitness> fitness = {};         // nothing: its release checks none
   bool is_clone = false;                           // its host's clone manager runs it

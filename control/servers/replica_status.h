@@ -19,7 +19,7 @@ struct ReplicaStatus {
   // Of a replica on an overlay.
   std::optional<uint64_t> base_age_ms = {};
   std::optional<uint64_t> local_bytes = {};
-  process::Story problem = {};  // why it serves no reads, unless that is intended
+  process::Problem problem = {};  // why it serves no reads, unless that is intended
   std::optional<uint64_t> restarts = {};
   std::optional<uint64_t> base_moves = {};
 };

@@ -61,7 +61,7 @@ void AddCopyObstacles(const compute::ClusterHealth& health, const NodePicture& n
   }
 }
 
-std::vector<std::string> ObstaclesBeforeForming(const ClusterPicture& cluster,
+std::vector<std::string> ObstaclesBeforeForming(const ClusterStatus& cluster,
                                                 const NodeAnswers& answers,
                                                 const std::string& only) {
   const auto is_member = [](const auto& node) { return node.ok() && node->cluster() != 0; };
@@ -86,7 +86,7 @@ std::string FirstObstacles(const std::vector<std::string>& obstacles) {
 }
 
 // Why one call failed, preferably that to `only`. It tells a dead node from a refusal.
-std::string CallError(const Cluster& cluster, const ClusterPicture& picture,
+std::string CallError(const Cluster& cluster, const ClusterStatus& picture,
                       const NodeAnswers& answers, const std::string& only) {
   std::optional<size_t> silent;
   for (size_t i = 0; i < answers.said.size(); ++i) {
@@ -105,7 +105,7 @@ std::string CallError(const Cluster& cluster, const ClusterPicture& picture,
 
 }  // namespace
 
-std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const std::string& node) {
+std::vector<std::string> CatchUpObstacles(const ClusterStatus& cluster, const std::string& node) {
   std::vector<std::string> obstacles;
   for (const NodePicture& one : cluster.nodes) {
     if (!node.empty() && one.id != node) continue;
@@ -123,7 +123,7 @@ std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const s
   return obstacles;
 }
 
-std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
+std::vector<std::string> ServerObstacles(const ClusterStatus& cluster,
                                          const std::set<std::string>& need_standby) {
   std::vector<std::string> obstacles;
   for (const VolumePicture& volume : cluster.volumes) {
@@ -165,7 +165,7 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis t
       cluster = DiscoverCluster(cluster.spec(), progress);
       answers = {};
     }
-    const ClusterPicture picture = Look(cluster, {.kept = &answers, .with_writers = false});
+    const ClusterStatus picture = CollectStatus(cluster, {.kept = &answers, .with_writers = false});
     CatchUp result{absl::OkStatus(), cluster.spec().formed};
     std::vector<std::string> obstacles = result.formed
                                              ? CatchUpObstacles(picture, node)

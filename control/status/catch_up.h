@@ -15,12 +15,12 @@ namespace hexad::control {
 // What keeps `node`, or every node if it is empty, from counting fully in all quorums: one phrase
 // for each cause. A healthy copy has caught up and hears its writer, if there is one.
 // REQUIRES: the picture is of a formed cluster.
-std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const std::string& node);
+std::vector<std::string> CatchUpObstacles(const ClusterStatus& cluster, const std::string& node);
 
 // The same for the database servers on hosts that should run: each is up, and its other candidates
 // stand by. A candidate that does not run is not listed, so `need_standby` names the volumes that
 // must have one.
-std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
+std::vector<std::string> ServerObstacles(const ClusterStatus& cluster,
                                          const std::set<std::string>& need_standby);
 
 struct CatchUp {

@@ -141,7 +141,7 @@ struct Sources {
 };
 
 VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& value,
-                                 const Sources& from, const ClusterPicture& picture) {
+                                 const Sources& from, const ClusterStatus& picture) {
   const auto& [spec, said, repairs] = from;
   VolumePicture volume{.name = name,
                        .timeline = value.timeline(),
@@ -236,7 +236,7 @@ void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
 }
 
 // Of a node's segments the fastest counts: a busy volume does not make its nodes slow.
-void AddAckTimes(const v1::VolumeState& said, const ClusterPicture& picture,
+void AddAckTimes(const v1::VolumeState& said, const ClusterStatus& picture,
                  std::vector<NodeTimes>& times) {
   for (const v1::PgState& pg : said.pgs()) {
     for (const v1::SegmentState& segment : pg.segments()) {
@@ -262,7 +262,7 @@ void AddWriterErrors(const v1::VolumeState& said, std::vector<NodePicture>& node
 
 // A disk that is being filled writes much more than its peers, and is not compared with them.
 void MarkSlowNodes(const AdminClient::Descriptions& said, std::vector<NodeTimes> times,
-                   ClusterPicture& picture) {
+                   ClusterStatus& picture) {
   for (size_t i = 0; i < said.size(); ++i) {
     if (picture.nodes[i].state != NodeState::kUp || picture.nodes[i].filling) {
       times[i] = {};
@@ -278,7 +278,7 @@ void MarkSlowNodes(const AdminClient::Descriptions& said, std::vector<NodeTimes>
   for (size_t i = 0; i < slow.size(); ++i) picture.nodes[i].slow = slow[i];
 }
 
-void AddMounts(const Cluster& cluster, const LookOptions& options, ClusterPicture& picture,
+void AddMounts(const Cluster& cluster, const CollectOptions& options, ClusterStatus& picture,
                std::vector<NodeTimes>& times) {
   std::vector<proto::Caller> asked = picture.callers;
   std::erase_if(asked, [&](const proto::Caller& caller) {
@@ -303,7 +303,7 @@ void AddMounts(const Cluster& cluster, const LookOptions& options, ClusterPictur
   }
 }
 
-void AddWriters(const Cluster& cluster, const LookOptions& options, ClusterPicture& picture,
+void AddWriters(const Cluster& cluster, const CollectOptions& options, ClusterStatus& picture,
                 std::vector<NodeTimes>& times) {
   for (VolumePicture& volume : picture.volumes) {
     const auto known = options.known_writers.find(volume.name);
@@ -329,7 +329,7 @@ void AddWriters(const Cluster& cluster, const LookOptions& options, ClusterPictu
   }
 }
 
-void AddComputes(const Cluster& cluster, process::Millis patience, ClusterPicture& picture) {
+void AddComputes(const Cluster& cluster, process::Millis patience, ClusterStatus& picture) {
   picture.writer = cluster.client().Writer().id;
   picture.compute = cluster.StateOf(picture.writer);
   if (cluster.spec().computes.size() < 2) return;
@@ -354,7 +354,7 @@ void AddComputes(const Cluster& cluster, process::Millis patience, ClusterPictur
                    "?target_session_attrs=read-write&connect_timeout=2");
 }
 
-void NameParents(ClusterPicture& picture) {
+void NameParents(ClusterStatus& picture) {
   for (VolumePicture& volume : picture.volumes) {
     if (volume.parent_timeline == 0) continue;
     const auto parent =
@@ -368,9 +368,9 @@ void NameParents(ClusterPicture& picture) {
 
 }  // namespace
 
-ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
+ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& options) {
   const ClusterSpec& spec = cluster.spec();
-  ClusterPicture picture;
+  ClusterStatus picture;
   picture.on_hosts = cluster.supervisor() == nullptr;
   for (const topology::TopologyNode& node : spec.topology.nodes) {
     picture.nodes.push_back(UnaskedNode(cluster, node));

@@ -56,7 +56,7 @@ const char* NameOf(CopyState state) {
   return "absent";
 }
 
-std::vector<std::string> ClusterPicture::UpNodes() const {
+std::vector<std::string> ClusterStatus::UpNodes() const {
   std::vector<std::string> up;
   for (const NodePicture& node : nodes) {
     if (node.state == NodeState::kUp) up.push_back(node.id);
@@ -64,7 +64,7 @@ std::vector<std::string> ClusterPicture::UpNodes() const {
   return up;
 }
 
-absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
+absl::Status CheckVolumesKnown(const ClusterStatus& cluster) {
   std::vector<std::string> unheard;
   for (const NodePicture& node : cluster.nodes) {
     const bool silent = std::ranges::count(cluster.silent, node.id) != 0;
@@ -86,7 +86,7 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
        absl::StrCat("unreachable: ", absl::StrJoin(unheard, ", ")), process::Command({"doctor"})});
 }
 
-absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume) {
+absl::Status CheckSegmentsHeard(const ClusterStatus& cluster, const VolumePicture& volume) {
   for (const PgPicture& pg : volume.pgs) {
     quorum::MemberSet heard;
     for (size_t i = 0; i < pg.membership.members.size(); ++i) {

@@ -189,8 +189,8 @@ struct ServerStatus {
   bool stopped = true;         // it is not meant to run
   int pid = 0;                 // of its mount
   std::vector<SupervisorPicture> supervisors = {};
-  std::vector<process::Story> problems = {};
-  std::vector<process::Story> notes = {};
+  std::vector<process::Problem> problems = {};
+  std::vector<process::Problem> notes = {};
   std::optional<EndpointStatus> endpoint = {};
   std::string links = {};  // in a cluster with faults: whose links its mount uses
 };
@@ -200,7 +200,7 @@ struct TablesPicture {
   std::string url;
   std::string description;  // JSON, from the writer
   std::string summary = {};
-  std::vector<process::Story> problems = {};
+  std::vector<process::Problem> problems = {};
 };
 
 struct VolumePicture {
@@ -301,7 +301,7 @@ struct JobsPicture {
   int runner_pid = 0;
 };
 
-struct ClusterPicture {
+struct ClusterStatus {
   std::vector<NodePicture> nodes;
   std::vector<VolumePicture> volumes;
   ProcessState compute = ProcessState::kDown;  // of `writer`
@@ -325,17 +325,17 @@ struct ClusterPicture {
   std::vector<proto::Caller> callers = {};
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
   JobsPicture jobs = {};
-  std::vector<process::Story> dynamodb_problems = {};  // including those of its volumes
+  std::vector<process::Problem> dynamodb_problems = {};  // including those of its volumes
 
   std::vector<std::string> UpNodes() const;
 };
 
 // OK if so few founders are silent or abstain that every volume's name must have been seen; else UNAVAILABLE, in
 // the user's words.
-absl::Status CheckVolumesKnown(const ClusterPicture& cluster);
+absl::Status CheckVolumesKnown(const ClusterStatus& cluster);
 
 // The same for one volume's segments: OK if a read quorum of every PG was heard, so that what was
 // acknowledged is in the picture.
-absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume);
+absl::Status CheckSegmentsHeard(const ClusterStatus& cluster, const VolumePicture& volume);
 
 }  // namespace hexad::control

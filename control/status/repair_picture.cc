@@ -78,7 +78,7 @@ bool CanComeBack(const compute::PgHealth& pg) {
   return pg.membership.Quorums().CanWrite(possible);
 }
 
-std::string NameOfPg(uint64_t pg, const ClusterPicture& cluster) {
+std::string NameOfPg(uint64_t pg, const ClusterStatus& cluster) {
   for (const VolumePicture& volume : cluster.volumes) {
     for (size_t i = 0; i < volume.pgs.size(); ++i) {
       if (volume.pgs[i].membership.pg.value() == pg) return absl::StrCat(volume.name, "/", i);
@@ -130,7 +130,7 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
   }
 }
 
-void AddSpreading(const compute::RepairState& survey, ClusterPicture& cluster) {
+void AddSpreading(const compute::RepairState& survey, ClusterStatus& cluster) {
   if (!survey.view.orders.has_value()) return;
   compute::SpreadStatus& status = cluster.spread.emplace(survey.plan.spread);
   if (survey.view.spread.has_value()) return;
@@ -149,7 +149,7 @@ bool RepairPicture::IsUnnamed(uint64_t timeline) const {
 
 const compute::PgHealth* RepairPicture::Find(PgId pg) const { return compute::FindPg(health_, pg); }
 
-void RepairPicture::AddHealth(ClusterPicture& cluster) const {
+void RepairPicture::AddHealth(ClusterStatus& cluster) const {
   cluster.health = health_;
   cluster.names_checked = answers_.survey.view.catalog.has_value();
   AddSpreading(answers_.survey, cluster);
@@ -260,7 +260,7 @@ void RepairPicture::AddTo(NodePicture& node) const {
   }
 }
 
-std::vector<RepairWait> RepairPicture::Waits(const ClusterPicture& cluster) const {
+std::vector<RepairWait> RepairPicture::Waits(const ClusterStatus& cluster) const {
   std::vector<RepairWait> waits;
   if (cluster.UpNodes().empty()) return waits;
   for (const compute::RepairWait& wait : plan_.waits) {

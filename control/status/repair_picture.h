@@ -25,8 +25,8 @@ class RepairPicture {
   void AddTo(PgPicture& pg) const;
   void AddTo(NodePicture& node) const;
   // REQUIRES: the cluster's volumes and compute are filled in.
-  void AddHealth(ClusterPicture& cluster) const;
-  std::vector<RepairWait> Waits(const ClusterPicture& cluster) const;
+  void AddHealth(ClusterStatus& cluster) const;
+  std::vector<RepairWait> Waits(const ClusterStatus& cluster) const;
 
  private:
   const compute::PgHealth* Find(PgId pg) const;

@@ -13,7 +13,7 @@ namespace {
 
 // A PG that the survey did not see has no copy that counts.
 compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
-                            const ClusterPicture& cluster, const std::set<NodeId>& lost) {
+                            const ClusterStatus& cluster, const std::set<NodeId>& lost) {
   const compute::PgHealth* health = compute::FindPg(cluster.health, pg.membership.pg);
   if (health == nullptr || volume.vanished) return {};
   return compute::CountCopies(*health, TimelineId(volume.timeline), lost);
@@ -21,7 +21,7 @@ compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
 
 // The nodes take seconds to notice an injected cut, and never do for a closed volume. Mounts have the
 // bench's links, except those of servers with standbys.
-std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterPicture& cluster) {
+std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterStatus& cluster) {
   const bool is_computes =
       !volume.writer.empty() && volume.mounted_at.empty() && volume.server.empty();
   std::string writer = is_computes ? volume.writer : volume.server_status.links;
@@ -35,21 +35,21 @@ std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterPict
 }
 
 // An injected partition does not end by itself.
-std::set<CopyState> TransientStates(const ClusterPicture& cluster) {
+std::set<CopyState> TransientStates(const ClusterStatus& cluster) {
   std::set<CopyState> states = {CopyState::kUnknown, CopyState::kBehind, CopyState::kMissing};
   const auto is_cut = [](const auto& link) { return link.second.cut; };
   if (std::ranges::none_of(cluster.faults.links.rules, is_cut)) states.insert(CopyState::kCutOff);
   return states;
 }
 
-ClusterPicture AfterCatchUp(ClusterPicture cluster) {
+ClusterStatus AfterCatchUp(ClusterStatus cluster) {
   const std::set<CopyState> states = TransientStates(cluster);
   compute::AssumeHealed(states, cluster.health);
   std::erase_if(cluster.unhealthy, [&](const auto& copy) { return states.contains(copy.state); });
   return cluster;
 }
 
-std::string CatchUpLine(const ClusterPicture& cluster) {
+std::string CatchUpLine(const ClusterStatus& cluster) {
   std::set<std::string> nodes;
   for (const UnhealthyCopy& copy : cluster.unhealthy) nodes.insert(copy.node);
   return absl::StrCat("waiting for copies on ", absl::StrJoin(nodes, ", "),
@@ -64,11 +64,11 @@ std::set<NodeId> NodeIdsOf(const std::set<std::string>& names) {
   return ids;
 }
 
-bool HasVoteQuorum(const ClusterPicture& cluster) {
+bool HasVoteQuorum(const ClusterStatus& cluster) {
   return compute::VoteSlack(cluster.health, {}, compute::Access::kWrite).nodes >= 0;
 }
 
-VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
+VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
                     const std::set<std::string>& lost) {
   VolumeSlack slack;
   slack.volume = volume.name;
@@ -102,7 +102,7 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
   return slack;
 }
 
-bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster) {
+bool TakesWrites(const VolumePicture& volume, const ClusterStatus& cluster) {
   const bool writable = volume.mode.empty() || volume.mode == "read-write";
   const bool written = volume.writer == kBench || !volume.mounted_at.empty() ||
                        (cluster.compute_answers && writable);
@@ -110,7 +110,7 @@ bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster) {
   return written && slack.can_write && !(volume.writer.empty() && slack.lacks_names);
 }
 
-bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterPicture& cluster) {
+bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterStatus& cluster) {
   std::set<std::string> full;
   for (const NodePicture& node : cluster.nodes) {
     if (node.space.headroom().until_full == 0) full.insert(node.id);
@@ -119,7 +119,7 @@ bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterPicture& clu
          !SlackOf(volume, cluster, full).can_write;
 }
 
-ClusterSlack SlackOf(const ClusterPicture& cluster) {
+ClusterSlack SlackOf(const ClusterStatus& cluster) {
   if (cluster.volumes.empty()) return {};
   ClusterSlack worst{compute::SlackLeft(cluster.health, {}, compute::Access::kWrite),
                      compute::SlackLeft(cluster.health, {}, compute::Access::kRead)};
@@ -141,7 +141,7 @@ bool VolumeCost::BreaksWrite() const {
          after.can_write != before.can_write;
 }
 
-std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
+std::vector<VolumeCost> CostOfLosing(const ClusterStatus& cluster,
                                      const std::set<std::string>& lost) {
   std::vector<VolumeCost> costs;
   costs.reserve(cluster.volumes.size());
@@ -151,16 +151,16 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
   return costs;
 }
 
-ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
-                         const std::function<bool(const ClusterPicture&)>& acceptable,
-                         process::Millis timeout) {
+ClusterStatus LookUntil(const std::function<ClusterStatus()>& look, const Progress& progress,
+                        const std::function<bool(const ClusterStatus&)>& acceptable,
+                        process::Millis timeout) {
   constexpr process::Millis kPollEvery{200};
   constexpr process::Millis kProgressEvery{2'000};
   const auto begin = std::chrono::steady_clock::now();
   auto reported = begin;
   std::map<std::pair<std::string, uint64_t>, uint64_t> first_log_end;
   while (true) {
-    ClusterPicture cluster = look();
+    ClusterStatus cluster = look();
     for (UnhealthyCopy& copy : cluster.unhealthy) {
       const auto seen = first_log_end.try_emplace({copy.node, copy.timeline}, copy.log_end).first;
       copy.advancing = copy.log_end > seen->second;

@@ -35,25 +35,25 @@ struct VolumeSlack {
 };
 
 std::set<NodeId> NodeIdsOf(const std::set<std::string>& names);
-bool HasVoteQuorum(const ClusterPicture& cluster);
+bool HasVoteQuorum(const ClusterStatus& cluster);
 
 // `lost`: nodes to count as gone although they are up.
-VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
+VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
                     const std::set<std::string>& lost = {});
 
 // Would a write succeed now? Enough nodes store it, and somebody may write: the bench, or the
 // compute, which opens a volume for whoever asks.
-bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster);
+bool TakesWrites(const VolumePicture& volume, const ClusterStatus& cluster);
 
 // Does some PG have no write quorum without nodes whose space is full?
-bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterPicture& cluster);
+bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterStatus& cluster);
 
 // The worst over all volumes and registers; -1 throughout without any volume.
 struct ClusterSlack {
   quorum::Slack write;
   quorum::Slack read;
 };
-ClusterSlack SlackOf(const ClusterPicture& cluster);
+ClusterSlack SlackOf(const ClusterStatus& cluster);
 
 // The difference that losing `lost` makes to one volume.
 struct VolumeCost {
@@ -65,15 +65,15 @@ struct VolumeCost {
     return before.lacks_votes != after.lacks_votes || before.lacks_names != after.lacks_names;
   }
 };
-std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
+std::vector<VolumeCost> CostOfLosing(const ClusterStatus& cluster,
                                      const std::set<std::string>& lost);
 
 // Copies are often behind for a moment after a restart or a creation. This looks again while such
 // copies are the only reason that `acceptable` is false. It returns the last picture, also after the
 // timeout or an interrupt. `acceptable` is also called with pictures in which they have caught up.
 inline constexpr process::Millis kCatchUpTimeout{12'000};
-ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
-                         const std::function<bool(const ClusterPicture&)>& acceptable,
-                         process::Millis timeout = kCatchUpTimeout);
+ClusterStatus LookUntil(const std::function<ClusterStatus()>& look, const Progress& progress,
+                        const std::function<bool(const ClusterStatus&)>& acceptable,
+                        process::Millis timeout = kCatchUpTimeout);
 
 }  // namespace hexad::control

@@ -37,7 +37,7 @@ void AddCopyUsage(const v1::SegmentDescription& copy, SpaceUsage& sum) {
 
 }  // namespace
 
-void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture& picture) {
+void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterStatus& picture) {
   std::map<std::pair<uint64_t, uint64_t>, RankedCopy> largest;
   std::map<uint64_t, std::set<std::string>> holders;
   for (size_t i = 0; i < descriptions.size(); ++i) {

@@ -7,6 +7,6 @@
 namespace hexad::control {
 
 // Fills `picture.usage` and each volume's `held_by`. `descriptions` are in the order of `picture.nodes`.
-void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture& picture);
+void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterStatus& picture);
 
 }  // namespace hexad::control

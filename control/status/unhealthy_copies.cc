@@ -46,7 +46,7 @@ void AddCopiesIn(const compute::PgHealth& pg, TimelineId timeline, const std::st
 
 }  // namespace
 
-std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterPicture& cluster) {
+std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterStatus& cluster) {
   CopiesByNode copies;
   std::set<TimelineId> listed = {TimelineId()};
   for (const VolumePicture& volume : cluster.volumes) {

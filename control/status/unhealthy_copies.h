@@ -8,6 +8,6 @@
 namespace hexad::control {
 
 // Sorted by node, then by volume. REQUIRES: the cluster's health and volumes are filled in.
-std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterPicture& cluster);
+std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterStatus& cluster);
 
 }  // namespace hexad::control

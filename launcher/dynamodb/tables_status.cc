@@ -57,7 +57,7 @@ control::TablesPicture DescribeTables(const std::string& volume, const std::stri
 
 }  // namespace
 
-process::Story DynamodbProblem(const ClusterRecord& record, const std::string& why) {
+process::Problem DynamodbProblem(const ClusterRecord& record, const std::string& why) {
   return {"DynamoDB fails its health check", why,
           record.dynamodb.empty()
               ? absl::StrCat("check that the host runs and has its newest bundle, that "
@@ -67,11 +67,11 @@ process::Story DynamodbProblem(const ClusterRecord& record, const std::string& w
 }
 
 void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
-                     control::ClusterPicture& picture) {
+                     control::ClusterStatus& picture) {
   if (!ServesDynamodb(dir.record()) || picture.compute != ProcessState::kUp) return;
-  std::vector<process::Story>& problems = picture.dynamodb_problems;
+  std::vector<process::Problem>& problems = picture.dynamodb_problems;
   const auto access = LiveDynamodbAccessOf(dir);
-  if (!access.ok()) return problems.push_back(process::StoryOf(access.status()));
+  if (!access.ok()) return problems.push_back(process::ProblemOf(access.status()));
   std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
   for (const std::string& address : access->addresses)
     overviews[address] = std::async(std::launch::async, ReadOverview, *access, address, timeout);

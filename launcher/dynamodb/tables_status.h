@@ -9,9 +9,9 @@
 
 namespace hexad::launcher {
 
-process::Story DynamodbProblem(const ClusterRecord& record, const std::string& why);
+process::Problem DynamodbProblem(const ClusterRecord& record, const std::string& why);
 
 void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
-                     control::ClusterPicture& picture);
+                     control::ClusterStatus& picture);
 
 }  // namespace hexad::launcher

@@ -54,7 +54,7 @@ absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
         return silent.empty();
       });
   if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
-  for (const process::Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
+  for (const process::Problem& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
     launcher.Add(process::Failed(absl::StatusCode::kUnavailable, story));
   }
   return nodes;

@@ -9,8 +9,9 @@
 namespace hexad::launcher {
 namespace {
 
-process::Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
-                               const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
+process::Problem DiagnoseProcess(
+    const ClusterRecord& record, const std::string& process,
+    const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
   const NodeRecord* node = record.FindNode(process);
   const std::string address = node != nullptr
                                   ? node->address
@@ -19,8 +20,8 @@ process::Story DiagnoseProcess(const ClusterRecord& record, const std::string& p
   const absl::Status cause = credentials.ok()
                                  ? proto::tls::DiagnoseConnection(address, *credentials, server)
                                  : credentials.status();
-  process::Story story{process + " does not respond", std::string(cause.message()),
-                       process::Command({"logs", process})};
+  process::Problem story{process + " does not respond", std::string(cause.message()),
+                         process::Command({"logs", process})};
   if (cause.ok()) {
     story.why = address + " accepts connections, but a request timed out";
   } else if (absl::IsFailedPrecondition(cause)) {
@@ -35,19 +36,19 @@ process::Story DiagnoseProcess(const ClusterRecord& record, const std::string& p
 
 }  // namespace
 
-std::vector<process::Story> ExplainUnreachable(const LocalCluster& local,
-                                               const ProcessNames& processes) {
+std::vector<process::Problem> ExplainUnreachable(const LocalCluster& local,
+                                                 const ProcessNames& processes) {
   const control::Cluster cluster = local.cluster();
-  std::vector<std::future<process::Story>> pending;
+  std::vector<std::future<process::Problem>> pending;
   pending.reserve(processes.size());
   for (const std::string& process : processes) {
     pending.push_back(std::async(std::launch::async, [&local, &cluster, &process] {
       return DiagnoseProcess(local.record(), process, cluster.credentials());
     }));
   }
-  std::vector<process::Story> stories;
+  std::vector<process::Problem> stories;
   stories.reserve(pending.size());
-  for (std::future<process::Story>& story : pending) stories.push_back(story.get());
+  for (std::future<process::Problem>& story : pending) stories.push_back(story.get());
   return stories;
 }
 

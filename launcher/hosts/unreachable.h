@@ -10,7 +10,7 @@ namespace hexad::launcher {
 
 // One story for each of `processes`, from a new connection to it. All are tried at once, which takes a
 // few seconds at most, plus the name lookups.
-std::vector<process::Story> ExplainUnreachable(const LocalCluster& local,
-                                               const ProcessNames& processes);
+std::vector<process::Problem> ExplainUnreachable(const LocalCluster& local,
+                                                 const ProcessNames& processes);
 
 }  // namespace hexad::launcher

@@ -134,7 +134,7 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
   auto nodes = cluster.ConnectNodes();
   // The suggested command is for the cluster of --dir, which may be another one.
   if (absl::IsUnavailable(nodes.status())) {
-    const process::Story story = process::StoryOf(nodes.status());
+    const process::Problem story = process::ProblemOf(nodes.status());
     const bool is_named = story.why.empty();
     return process::Failed(absl::StatusCode::kUnavailable,
                            {is_named ? story.what : "cannot reach the storage nodes of " + shown,
@@ -199,7 +199,7 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   if (is_local()) {
     return process::Failed(
         absl::StatusCode::kUnavailable,
-        {what, is_unable ? process::StoryOf(absl::UnknownError(report->error)).what : "",
+        {what, is_unable ? process::ProblemOf(absl::UnknownError(report->error)).what : "",
          process::Command({"logs", kRunner, "--dir", dir_->shown()})});
   }
   std::vector<std::string> hosts;

@@ -67,7 +67,7 @@ absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
   for (const std::string& name : emptied_) {
     const absl::Status free = launcher_->CheckPortFree(name);
     if (free.ok()) continue;
-    return process::Failed(free.code(), {process::StoryOf(free).what,
+    return process::Failed(free.code(), {process::ProblemOf(free).what,
                                          "free it, or the next run continues without " + name, ""});
   }
   ProcessNames down, paused;

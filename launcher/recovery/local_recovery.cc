@@ -72,7 +72,7 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
 }
 
 absl::Status NotFinished(const absl::Status& cause) {
-  const process::Story story = process::StoryOf(cause);
+  const process::Problem story = process::ProblemOf(cause);
   std::string next = "resume it: " + process::Command({"recover"});
   if (absl::IsCancelled(cause))
     return absl::CancelledError("the recovery is not finished; " + next);

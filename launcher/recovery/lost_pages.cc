@@ -136,7 +136,7 @@ absl::Status ZeroIfUnreadable(compute::Volume& volume, const std::vector<PageNo>
 
 absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher, ScanScope scope,
                                                      const ShowProgress& progress) {
-  const control::ClusterPicture cluster = Look(launcher.cluster());
+  const control::ClusterStatus cluster = CollectStatus(launcher.cluster());
   std::set<std::string> damaged;
   for (const control::UnhealthyCopy& copy : cluster.unhealthy) {
     if (copy.state == control::CopyState::kDamaged) damaged.insert(copy.volume);
@@ -163,7 +163,7 @@ absl::Status ZeroLostPages(Launcher& launcher, const std::string& name,
         "page 0 is lost, and with zeros there the next writer would format the volume");
   }
   RETURN_IF_ERROR(launcher.Lock().status());
-  const control::ClusterPicture cluster = Look(launcher.cluster());
+  const control::ClusterStatus cluster = CollectStatus(launcher.cluster());
   const auto seen = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (seen != cluster.volumes.end() && !seen->writer.empty()) {
     RETURN_IF_ERROR(StopWriters(launcher));

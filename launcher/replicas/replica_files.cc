@@ -27,7 +27,7 @@ void ReplicaReportFields(process::JsonValue json, ReplicaReport& report) {
   json.Field("written_at_ms", report.written_at_ms);
   json.Field("state", report.state);
   json.Field("restarts", report.restarts);
-  StoryFields(json, report.problem);
+  ProblemFields(json, report.problem);
   json.Field("failed_at_ms", report.failed_at_ms);
   json.Field("generation", report.generation);
   json.Field("port", report.port);

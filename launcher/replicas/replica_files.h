@@ -22,7 +22,7 @@ struct ReplicaReport {
   int64_t written_at_ms = 0;
   std::string state = {};  // as in control::ReplicaStatus
   uint64_t restarts = 0;
-  process::Story problem = {};
+  process::Problem problem = {};
   int64_t failed_at_ms = 0;  // when it last became clear that waiting will not solve the problem
   // Of its server, if it has one.
   uint64_t generation = 0;

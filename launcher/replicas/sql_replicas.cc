@@ -73,7 +73,7 @@ control::ReplicaStatus SqlReplicaStatus(const ClusterDir& dir, const ComputeReco
 }
 
 // Empty if it has none.
-process::Story ReaderAddressProblem(const ClusterDir& dir) {
+process::Problem ReaderAddressProblem(const ClusterDir& dir) {
   const bool runs = dir.StateOf(kEndpoint) == ProcessState::kUp;
   const auto report = runs ? endpoint::QueryEndpoint(dir.folder(), kCompute) : std::nullopt;
   if (report && report->problem.why.empty()) return {};

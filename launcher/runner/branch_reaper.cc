@@ -182,7 +182,7 @@ void ReapBranches(const std::stop_token& stop, const RunnerOptions& options,
       if (stopped.Await(kInterval)) return;
     }
     if (std::exchange(last, status).code() != status.code())
-      RunnerLog("branches do not expire now: " + process::StoryOf(status).what);
+      RunnerLog("branches do not expire now: " + process::ProblemOf(status).what);
   }
 }
 

@@ -69,7 +69,7 @@ class MirrorSites {
 };
 
 absl::Status AboutPeer(const control::Peer& peer, const absl::Status& status) {
-  const process::Story story = process::StoryOf(status);
+  const process::Problem story = process::ProblemOf(status);
   return {status.code(),
           absl::StrCat(peer.label, ": ", story.what, story.why.empty() ? "" : ": ", story.why)};
 }

@@ -39,7 +39,7 @@ absl::StatusOr<std::optional<T>> IfFound(absl::StatusOr<T> found) {
 // Only the segments know that of a clone by an older release.
 std::string ParentNameOf(const Launcher& launcher, const compute::VolumeEntry& volume) {
   if (volume.policy.created_ms > 0) return volume.policy.parent;
-  const control::ClusterPicture cluster = Look(launcher);
+  const control::ClusterStatus cluster = CollectStatus(launcher);
   const auto found = std::ranges::find(cluster.volumes, volume.name, &control::VolumePicture::name);
   return found == cluster.volumes.end() ? "" : found->parent;
 }

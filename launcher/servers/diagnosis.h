@@ -10,8 +10,8 @@
 namespace hexad::launcher {
 
 struct ServerDiagnosis {
-  std::vector<process::Story> problems;
-  std::vector<process::Story> notes;
+  std::vector<process::Problem> problems;
+  std::vector<process::Problem> notes;
 };
 
 // Covers the servers that are up. Blocks for a few seconds on each one that does not respond.

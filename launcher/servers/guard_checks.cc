@@ -94,7 +94,7 @@ absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,
   for (const servers::Guard guard : servers::BlockingGuards(facts, overrides)) {
     const absl::Status& check = *by_guard.at(static_cast<size_t>(guard));
     if (absl::IsCancelled(check)) return check;
-    const process::Story story = process::StoryOf(check);
+    const process::Problem story = process::ProblemOf(check);
     std::string reason = absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
     absl::StrAppend(&flags, " ", OverrideFlagOf(guard));
     if (std::ranges::count(reasons, reason) > 0) continue;

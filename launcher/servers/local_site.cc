@@ -203,7 +203,7 @@ class LocalSite final : public servers::ServerSite {
     process_.reset();
   }
 
-  void Announce(process::Story& story, Severity /*severity*/) override { Log(story.what); }
+  void Announce(process::Problem& story, Severity /*severity*/) override { Log(story.what); }
 
   // The start check concerns mirrors, which a cluster without jobs does not have.
   bool IsPlainWake() {

@@ -37,7 +37,7 @@ absl::StatusOr<uint64_t> FindLastCommit(const Launcher& launcher, const std::str
   if (newest.ok()) return newest->value();
   return process::Failed(newest.status().code(),
                          {"the server is stopped, but the upgrade has not begun",
-                          process::StoryOf(newest.status()).why, process::Command({"status"})});
+                          process::ProblemOf(newest.status()).why, process::Command({"status"})});
 }
 
 // The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
@@ -82,7 +82,7 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   if (spec.ok() && spec->stopped && !absl::IsAborted(upgraded)) {
     const absl::Status restarted = RestartOldVersion(launcher, plain, lsn);
     if (restarted.ok()) {
-      process::Story story = process::StoryOf(upgraded);
+      process::Problem story = process::ProblemOf(upgraded);
       story.what =
           "volume " + request.volume + " was not upgraded, and its old version serves again";
       return process::Failed(upgraded.code(), story);

@@ -41,7 +41,7 @@ absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerS
 
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {
-  const process::Story story = process::StoryOf(cause);
+  const process::Problem story = process::ProblemOf(cause);
   return process::Failed(
       cause.code(),
       {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,

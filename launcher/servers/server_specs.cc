@@ -18,7 +18,7 @@ absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
   if (!written.ok()) {
     local.options().say(absl::StrCat("the server settings of volume ", server.volume,
                                      " are saved on this machine only (",
-                                     process::StoryOf(written.status()).what,
+                                     process::ProblemOf(written.status()).what,
                                      "); to replicate them: ", process::Command({"up"})));
     return absl::OkStatus();
   }

@@ -184,7 +184,7 @@ absl::Status AwaitChangedReplicas(const Launcher& launcher, const ServerChange& 
 }
 
 absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change,
-                              const process::Story& error) {
+                              const process::Problem& error) {
   const std::string& volume = change.after.volume;
   bool restarts = false;
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
@@ -276,7 +276,7 @@ absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& req
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&
       !absl::IsDeadlineExceeded(started)) {
-    const absl::Status undone = UndoServerChange(launcher, *change, process::StoryOf(started));
+    const absl::Status undone = UndoServerChange(launcher, *change, process::ProblemOf(started));
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
   }
   return started;
@@ -346,7 +346,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
     if (const absl::Status role =
             started.ok() ? started : control::CheckPrimary(launcher.cluster(), volume);
         !role.ok()) {
-      const process::Story story = process::StoryOf(role);
+      const process::Problem story = process::ProblemOf(role);
       launcher.options().say(absl::StrCat(story.what, ": ", story.why,
                                           ". Its server stays down.  Next: ", story.next));
     } else if (!started.ok()) {

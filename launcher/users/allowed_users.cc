@@ -30,9 +30,9 @@ std::set<std::string> EntriesOf(const AllowedUsers& allowed) {
   return entries;
 }
 
-process::Story ExplainRefusal(const process::Refusal& refusal, AllowedUsers allowed) {
+process::Problem ExplainRefusal(const process::Refusal& refusal, AllowedUsers allowed) {
   const bool is_known = refusal.user != process::kUnknownUser;
-  process::Story story;
+  process::Problem story;
   story.what = absl::StrCat(
       is_known ? "user " + AccountName(refusal.user) : "an unidentified user", " was refused at ",
       refusal.port == 0 ? "a Unix socket" : absl::StrCat("port ", refusal.port),

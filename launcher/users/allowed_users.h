@@ -40,7 +40,7 @@ struct RefusedUser {
   std::string user;  // empty if it is unknown
   int port = 0;      // 0 for a Unix socket
   int64_t time_s = 0;
-  process::Story story;
+  process::Problem story;
 };
 // Those of the last day who would be refused again.
 std::vector<RefusedUser> RefusedUsers(const std::string& cluster_dir);

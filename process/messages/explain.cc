@@ -13,10 +13,10 @@ constexpr char kExitCodeKey[] = "hexad/exit-code";
 constexpr char kWhy[] = "\n  why:  ";
 constexpr char kNext[] = "\n  next: ";
 
-std::string Lines(const Story& story) {
-  std::string lines = story.what;
-  if (!story.why.empty()) absl::StrAppend(&lines, kWhy, story.why);
-  if (!story.next.empty()) absl::StrAppend(&lines, kNext, story.next);
+std::string Lines(const Problem& problem) {
+  std::string lines = problem.what;
+  if (!problem.why.empty()) absl::StrAppend(&lines, kWhy, problem.why);
+  if (!problem.next.empty()) absl::StrAppend(&lines, kNext, problem.next);
   return lines;
 }
 
@@ -36,16 +36,16 @@ absl::Status WithExitCode(absl::Status status, ExitCode code) {
 
 }  // namespace
 
-absl::Status Failed(absl::StatusCode code, const Story& story) {
-  return WithExitCode(absl::Status(code, Lines(story)), ExitCode::kFailed);
+absl::Status Failed(absl::StatusCode code, const Problem& problem) {
+  return WithExitCode(absl::Status(code, Lines(problem)), ExitCode::kFailed);
 }
 
-absl::Status WrongUsage(const Story& story) {
-  return WithExitCode(absl::InvalidArgumentError(Lines(story)), ExitCode::kUsage);
+absl::Status WrongUsage(const Problem& problem) {
+  return WithExitCode(absl::InvalidArgumentError(Lines(problem)), ExitCode::kUsage);
 }
 
-absl::Status Refused(const Story& story) {
-  return WithExitCode(absl::FailedPreconditionError(Lines(story)), ExitCode::kRefused);
+absl::Status Refused(const Problem& problem) {
+  return WithExitCode(absl::FailedPreconditionError(Lines(problem)), ExitCode::kRefused);
 }
 
 absl::Status WaitedInVain(double seconds, const std::string& what_for, const std::string& next) {
@@ -55,13 +55,13 @@ absl::Status WaitedInVain(double seconds, const std::string& what_for, const std
                 {absl::StrCat("waited ", waited, " for ", what_for), "", next});
 }
 
-Story StoryOf(const absl::Status& status) {
-  Story story;
+Problem ProblemOf(const absl::Status& status) {
+  Problem problem;
   std::string lines(status.message());
-  story.next = TakeAfter(kNext, lines);
-  story.why = TakeAfter(kWhy, lines);
-  story.what = std::move(lines);
-  return story;
+  problem.next = TakeAfter(kNext, lines);
+  problem.why = TakeAfter(kWhy, lines);
+  problem.what = std::move(lines);
+  return problem;
 }
 
 ExitCode ExitCodeOf(const absl::Status& status) {

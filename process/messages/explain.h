@@ -20,21 +20,21 @@ enum class ExitCode : int {
 };
 
 // `why` and `next` may be empty.
-struct Story {
+struct Problem {
   std::string what;
   std::string why;
   std::string next;
 };
 
-absl::Status Failed(absl::StatusCode code, const Story& story);
-absl::Status WrongUsage(const Story& story);
-absl::Status Refused(const Story& story);
+absl::Status Failed(absl::StatusCode code, const Problem& problem);
+absl::Status WrongUsage(const Problem& problem);
+absl::Status Refused(const Problem& problem);
 
 // "waited 10.0 s for n3 to answer at 127.0.0.1:7003": DEADLINE_EXCEEDED.
 absl::Status WaitedInVain(double seconds, const std::string& what_for, const std::string& next);
 
 // What the status tells, taken apart again.
-Story StoryOf(const absl::Status& status);
+Problem ProblemOf(const absl::Status& status);
 
 // kDone for OK; kFailed for every status that was not made here.
 ExitCode ExitCodeOf(const absl::Status& status);

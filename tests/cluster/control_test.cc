@@ -34,7 +34,7 @@ class ControlTest : public testing::Test {
   template <class Predicate>
   absl::Status AwaitStatus(const std::string& what, const Predicate& holds) {
     return process::WaitUntil({what, process::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
-      return holds(control::Look(*remote_));
+      return holds(control::CollectStatus(*remote_));
     });
   }
 
@@ -45,7 +45,7 @@ class ControlTest : public testing::Test {
     const auto lsn = writer.Commit(std::move(mtr));
     if (!lsn.ok()) return lsn.status();
     const std::string name = writer.Status().name;
-    absl::Status shown = AwaitStatus("the commit", [&](const control::ClusterPicture& seen) {
+    absl::Status shown = AwaitStatus("the commit", [&](const control::ClusterStatus& seen) {
       const auto volume = std::ranges::find(seen.volumes, name, &control::VolumePicture::name);
       return volume != seen.volumes.end() && volume->vdl >= lsn->value();
     });
@@ -75,7 +75,7 @@ TEST_F(ControlTest, StatusWaitsForANodeThatIsSlowToAcceptAConnection) {
     std::this_thread::sleep_for(process::Millis(1'000));
     EXPECT_EQ(kill(node, SIGCONT), 0);
   });
-  EXPECT_EQ(control::Look(*remote_).nodes.front().state, control::NodeState::kUp);
+  EXPECT_EQ(control::CollectStatus(*remote_).nodes.front().state, control::NodeState::kUp);
 }
 
 TEST_F(ControlTest, CreatesClonesAndBacktracksAVolume) {
@@ -106,7 +106,7 @@ TEST_F(ControlTest, CreatesClonesAndBacktracksAVolume) {
 TEST_F(ControlTest, ReportsHealthAndHoldsANodeThatDoesNotRespond) {
   EXPECT_EQ(remote_->spec().id.value(), local_.launcher().record().cluster);
   const auto await_slack = [&](int nodes) {
-    return AwaitStatus("the fault tolerance", [nodes](const control::ClusterPicture& seen) {
+    return AwaitStatus("the fault tolerance", [nodes](const control::ClusterStatus& seen) {
       return control::SlackOf(seen).write.nodes == nodes;
     });
   };
@@ -119,7 +119,7 @@ TEST_F(ControlTest, ReportsHealthAndHoldsANodeThatDoesNotRespond) {
   ASSERT_EQ(local_.launcher().Pause({"n1"}), absl::OkStatus());
 
   control::NodePicture remote;
-  const auto is_held = [&](const control::ClusterPicture& seen) {
+  const auto is_held = [&](const control::ClusterStatus& seen) {
     remote = seen.nodes.front();
     return remote.held_for_ms > 0;
   };

@@ -182,7 +182,7 @@ void RepairCycles::Disturb(Middle middle, const quorum::Membership& changing) {
       ++happened_["clones"];
       return Clone();
     case Middle::kBacktrack: {
-      const control::ClusterPicture picture = cluster_.Look();
+      const control::ClusterStatus picture = cluster_.Look();
       const auto main = std::ranges::find(picture.volumes, "main", &control::VolumePicture::name);
       ASSERT_NE(main, picture.volumes.end());
       Do({"sql", "delete from t"});

@@ -50,7 +50,7 @@ class ScratchCluster {
     return folder_.Run(std::move(arguments), deadline_seconds);
   }
   int sql_port() const;  // of the SQL endpoint, on loopback
-  control::ClusterPicture Look() { return launcher::Look(*launcher_); }
+  control::ClusterStatus Look() { return launcher::CollectStatus(*launcher_); }
   // Expects every node to be up and to vote if it is a founder, and every PG to be whole, within a
   // minute. It only looks: a verb or the compute must do the repairs.
   void AwaitWhole();

@@ -154,7 +154,7 @@ class ServersTls : public testing::Test {
   std::string Connect(std::vector<std::string> hosts = {kOwnAddress}) const {
     return engine_.connect_tls({std::move(hosts), serving_.port, serving_.secrets_dir});
   }
-  std::string Refusal() const { return process::StoryOf(RecipeRefusal(engine_, serving_)).why; }
+  std::string Refusal() const { return process::ProblemOf(RecipeRefusal(engine_, serving_)).why; }
 
   void ExpectPasswordHidden() {
     EXPECT_THAT(Log(), Not(HasSubstr("s3cret")));
@@ -172,7 +172,7 @@ class ServersTls : public testing::Test {
     };
     EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
     Issue("expired", "ca", -1);
-    EXPECT_THAT(process::StoryOf(RenewCertificate(engine_, serving_)).why, HasSubstr("expired"));
+    EXPECT_THAT(process::ProblemOf(RenewCertificate(engine_, serving_)).why, HasSubstr("expired"));
     EXPECT_TRUE(presents("first"));
     Issue("second");
     EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
@@ -198,8 +198,8 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
   const auto expect_refusal = [this](const std::string& file, const std::string& cause) {
     const absl::Status status = CommandToServe(engine_, serving_).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << file << ": " << cause;
-    EXPECT_THAT(process::StoryOf(status).why, HasSubstr("/" + file));
-    EXPECT_THAT(process::StoryOf(status).why, HasSubstr(cause));
+    EXPECT_THAT(process::ProblemOf(status).why, HasSubstr("/" + file));
+    EXPECT_THAT(process::ProblemOf(status).why, HasSubstr(cause));
   };
   MakeAuthority("foreign");
   for (const auto& [file, damage, cause] : std::vector<std::array<std::string, 3>>{

@@ -235,7 +235,7 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
     Do({"volume", "create", others.back()});
     Do({"sql", others.back(), "-c", "create table t (a integer)"});
   }
-  const control::ClusterPicture cluster = launcher::Look(launcher());
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher());
   const auto main = std::ranges::find(cluster.volumes, "main", &control::VolumePicture::name);
   for (size_t i = 0; i < 4; ++i) Do({"kill", main->pgs.at(0).segments.at(i).node, "--force"});
   Do({"kill", "compute"});

@@ -24,7 +24,7 @@ class UnmovedCluster : public testing::Test {
     ASSERT_EQ(before_.UpNodes().size(), 6u);
   }
   void TearDown() override {
-    const control::ClusterPicture after = cluster_->Look();
+    const control::ClusterStatus after = cluster_->Look();
     ASSERT_EQ(after.nodes.size(), before_.nodes.size());
     for (size_t i = 0; i < after.nodes.size(); ++i) {
       const control::NodePicture& node = after.nodes[i];
@@ -46,7 +46,7 @@ class UnmovedCluster : public testing::Test {
   int ComputePort() { return launcher::ParseAddress(launcher().record().compute_address)->port; }
 
   const std::unique_ptr<ScratchCluster> cluster_ = std::make_unique<ScratchCluster>();
-  control::ClusterPicture before_;
+  control::ClusterStatus before_;
 };
 
 }  // namespace hexad::cluster_test

@@ -94,7 +94,8 @@ absl::Status FaultInjector::End(Fault fault) {
 }
 
 FaultInjector::Refill FaultInjector::LookAtRefill() {
-  const control::ClusterPicture cluster = launcher::Look(launcher_, {.search_processes = false});
+  const control::ClusterStatus cluster =
+      launcher::CollectStatus(launcher_, {.search_processes = false});
   const auto node = std::ranges::find(cluster.nodes, node_, &control::NodePicture::id);
   const auto volume = std::ranges::find(cluster.volumes, kVolume, &control::VolumePicture::name);
   if (volume == cluster.volumes.end() || volume->pgs.empty()) return Refill::kWaiting;

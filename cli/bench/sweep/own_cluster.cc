@@ -45,7 +45,7 @@ absl::Status RemoveRoot(const std::string& root) {
   if (wiped.ok() && !error) return absl::OkStatus();
   return process::Failed(absl::StatusCode::kInternal,
                          {absl::StrCat("the sweep's cluster is left in ", root),
-                          wiped.ok() ? error.message() : process::StoryOf(wiped).what,
+                          wiped.ok() ? error.message() : process::ProblemOf(wiped).what,
                           process::Command({"down", "--wipe", "--dir", ClusterIn(root)})});
 }
 

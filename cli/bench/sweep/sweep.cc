@@ -42,7 +42,7 @@ constexpr std::array<Phase, 6> kPhases = {{{"faults", MeasureFaultRounds, 520},
 // The advice of the cause names a cluster that is about to be removed.
 absl::Status BrokeOff(const std::string& when, const absl::Status& cause) {
   if (absl::IsCancelled(cause)) return cause;
-  const process::Story story = process::StoryOf(cause);
+  const process::Problem story = process::ProblemOf(cause);
   return process::Failed(cause.code(),
                          {"the sweep broke off " + when,
                           absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),

@@ -97,7 +97,7 @@ void SessionSampler::Publish(const absl::StatusOr<Found>& activity) {
   if (activity.ok()) {
     sample["active"] = GroupSessions(*activity);
   } else {
-    const process::Story story = process::StoryOf(activity.status());
+    const process::Problem story = process::ProblemOf(activity.status());
     sample["error"] = story.why.empty() ? story.what : story.why;
   }
   const std::string event = EventText("sessions", now, sample);

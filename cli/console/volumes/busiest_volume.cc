@@ -11,8 +11,8 @@ namespace hexad::console {
 
 std::string BusiestVolume(const launcher::Launcher& local) {
   constexpr int64_t kBusyWindowMs = 10'000;
-  const control::ClusterPicture picture =
-      launcher::Look(local, {.patience = process::Millis(1'000)});
+  const control::ClusterStatus picture =
+      launcher::CollectStatus(local, {.patience = process::Millis(1'000)});
   const control::Cluster cluster = local.cluster();
   std::string busiest = local.record().volume;
   std::tuple<uint64_t, bool, bool> best{0, false, true};

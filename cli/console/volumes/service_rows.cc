@@ -21,12 +21,12 @@ struct ServiceRow {
   std::string state = {};
   std::string address = {};
   std::string detail = {};
-  std::vector<process::Story> problems = {};  // the first one follows the detail
+  std::vector<process::Problem> problems = {};  // the first one follows the detail
 };
 
 nlohmann::ordered_json ServiceJson(ServiceRow row) {
   if (!row.problems.empty()) {
-    const process::Story& problem = row.problems.front();
+    const process::Problem& problem = row.problems.front();
     absl::StrAppend(&row.detail, row.detail.empty() ? "" : "; ", problem.what,
                     problem.why.empty() ? "" : ": ", problem.why);
   }
@@ -89,7 +89,7 @@ nlohmann::ordered_json HotKeysOf(const control::VolumePicture& volume) {
 
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
                                    const control::JobsPicture& jobs,
-                                   const std::vector<process::Story>& dynamodb_problems) {
+                                   const std::vector<process::Problem>& dynamodb_problems) {
   auto rows = nlohmann::ordered_json::array();
   const auto add = [&rows](ServiceRow row) { rows.push_back(ServiceJson(std::move(row))); };
   if (!volume.server.empty()) {

@@ -13,7 +13,7 @@ namespace hexad::console {
 // There is always a row for the backup, whose state is "none" if the volume has no backup.
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
                                    const control::JobsPicture& jobs,
-                                   const std::vector<process::Story>& dynamodb_problems = {});
+                                   const std::vector<process::Problem>& dynamodb_problems = {});
 
 // The engine that a clone has inherited from its parent. Empty if the volume is not a clone or has no
 // server, and in a cluster on hosts.

@@ -31,8 +31,8 @@ absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDi
                                                              uint64_t& timeline) {
   RETURN_IF_ERROR(dir.Reload());
   const launcher::Launcher local(std::move(dir), {});
-  const control::ClusterPicture cluster =
-      launcher::Look(local, {.patience = process::Millis(1'000), .search_processes = false});
+  const control::ClusterStatus cluster = launcher::CollectStatus(
+      local, {.patience = process::Millis(1'000), .search_processes = false});
   ASSIGN_OR_RETURN(auto login, WorkloadLogin(cluster, volume));
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (seen->sql.empty())
@@ -64,7 +64,7 @@ absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDi
 
 }  // namespace
 
-absl::StatusOr<SqlReader::Login> WorkloadLogin(const control::ClusterPicture& cluster,
+absl::StatusOr<SqlReader::Login> WorkloadLogin(const control::ClusterStatus& cluster,
                                                const std::string& volume) {
   if (cluster.on_hosts) return NoWorkload("the console has no password for a cluster on hosts");
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
@@ -129,12 +129,12 @@ std::shared_ptr<Workload> SqlWorkloads::Find(const std::string& volume) const {
   return found != workloads_.end() && found->second->IsRunning() ? found->second : nullptr;
 }
 
-nlohmann::ordered_json SqlWorkloads::Describe(const control::ClusterPicture& cluster,
+nlohmann::ordered_json SqlWorkloads::Describe(const control::ClusterStatus& cluster,
                                               const std::string& volume) const {
   nlohmann::ordered_json json = {{"running", nullptr}, {"refusal", nullptr}};
   if (const auto running = Find(volume)) json["running"] = running->Progress();
   if (const auto login = WorkloadLogin(cluster, volume); !login.ok()) {
-    json["refusal"] = process::StoryOf(login.status()).what;
+    json["refusal"] = process::ProblemOf(login.status()).what;
   }
   return json;
 }

@@ -21,7 +21,7 @@
 namespace hexad::console {
 
 // Where a workload connects to, or why none can start on this volume now.
-absl::StatusOr<SqlReader::Login> WorkloadLogin(const control::ClusterPicture& cluster,
+absl::StatusOr<SqlReader::Login> WorkloadLogin(const control::ClusterStatus& cluster,
                                                const std::string& volume);
 
 class SqlWorkloads {
@@ -33,7 +33,7 @@ class SqlWorkloads {
   void StopAll();
 
   // {running: Workload::Progress or null, refusal: why none can start, or null}.
-  nlohmann::ordered_json Describe(const control::ClusterPicture& cluster,
+  nlohmann::ordered_json Describe(const control::ClusterStatus& cluster,
                                   const std::string& volume) const;
 
  private:

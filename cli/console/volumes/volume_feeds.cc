@@ -20,7 +20,7 @@ constexpr size_t kMaxFeeds = 2 * EventHub::kMostPages;
 absl::StatusOr<VolumeMark> MarkOf(launcher::ClusterDir dir, const std::string& name) {
   RETURN_IF_ERROR(dir.Reload());
   launcher::Launcher launcher(std::move(dir), {});
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   RETURN_IF_ERROR(control::CheckVolumesKnown(cluster));
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) {

@@ -47,7 +47,7 @@ void Workload::Record(const absl::Status& outcome) {
   }
   ++errors_;
   connected_ = false;
-  error_ = process::StoryOf(outcome).what;
+  error_ = process::ProblemOf(outcome).what;
 }
 
 bool Workload::Wait(std::chrono::milliseconds delay) const {

@@ -83,7 +83,7 @@ class CloneManager {
 
   void Log(const absl::Status& status) const {
     if (status.ok()) return;
-    const process::Story story = process::StoryOf(status);
+    const process::Problem story = process::ProblemOf(status);
     launcher_.say(
         absl::StrCat("hexad serve: ", story.what, story.why.empty() ? "" : ": ", story.why));
   }

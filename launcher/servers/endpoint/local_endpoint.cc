@@ -37,7 +37,7 @@ LocalEndpoint::LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& for
       volume_(std::move(volume)),
       notify_(std::move(notify)) {}
 
-void LocalEndpoint::SetProblem(process::Story& slot, process::Story problem) const {
+void LocalEndpoint::SetProblem(process::Problem& slot, process::Problem problem) const {
   if (!problem.what.empty() && problem.what != slot.what) {
     EndpointLog(absl::StrCat(problem.what, ": ", problem.why));
   }
@@ -75,12 +75,12 @@ void LocalEndpoint::ApplyRelays() {
   const absl::Status status =
       relays_.Apply(forwarder_, spec_, local_.dir().server_folder(volume_) + "/recipe");
   SetProblem(relay_problem_,
-             status.ok()
-                 ? process::Story()
-                 : process::Story{"the endpoint of volume " + volume_ + " lacks a loopback address",
-                                  std::string(status.message()),
-                                  "choose another port: " +
-                                      process::Command({spec_.engine, volume_, "--port", "PORT"})});
+             status.ok() ? process::Problem()
+                         : process::Problem{
+                               "the endpoint of volume " + volume_ + " lacks a loopback address",
+                               std::string(status.message()),
+                               "choose another port: " +
+                                   process::Command({spec_.engine, volume_, "--port", "PORT"})});
 }
 
 void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
@@ -109,7 +109,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
                             .directory = dir.server_folder(volume_),
                             .log = dir.log_file(volume_)}));
   }
-  SetProblem(listen_problem_, listens.ok() ? process::Story() : process::StoryOf(listens));
+  SetProblem(listen_problem_, listens.ok() ? process::Problem() : process::ProblemOf(listens));
   ApplyRelays();
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
@@ -188,9 +188,9 @@ void LocalEndpoint::StartWake() {
 
 void LocalEndpoint::FinishJob() {
   const absl::StatusOr<PauseOutcome> paused = job_.get();
-  process::Story problem;
+  process::Problem problem;
   if (!paused.ok()) {
-    const process::Story cause = process::StoryOf(paused.status());
+    const process::Problem cause = process::ProblemOf(paused.status());
     problem = {absl::StrCat(spec_.engine, " on volume ", volume_, " did not ",
                             is_waking_ ? "wake" : "pause"),
                absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why),
@@ -199,8 +199,8 @@ void LocalEndpoint::FinishJob() {
   }
   SetProblem(job_problem_, std::move(problem));
   const PauseOutcome outcome = paused.value_or(PauseOutcome());
-  process::Story objection =
-      outcome.objection.ok() ? process::Story() : process::StoryOf(outcome.objection);
+  process::Problem objection =
+      outcome.objection.ok() ? process::Problem() : process::ProblemOf(outcome.objection);
   if (objection.why != objection_.why) objection_ = {};  // so that a new reason is logged
   SetProblem(objection_, std::move(objection));
   if (outcome.is_paused) EndpointLog("volume " + volume_ + " is paused");
@@ -237,10 +237,10 @@ void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
   if (!has_writer_)
     waited_ = std::max(waited_, spec_.endpoint.pool ? pools.waiting : state.waiting);
   SetProblem(pool_problem_, pools.problem.ok()
-                                ? process::Story()
-                                : process::Story{"the pool of volume " + volume_ + " failed",
-                                                 std::string(pools.problem.message()),
-                                                 process::Command({"logs", volume_})});
+                                ? process::Problem()
+                                : process::Problem{"the pool of volume " + volume_ + " failed",
+                                                   std::string(pools.problem.message()),
+                                                   process::Command({"logs", volume_})});
 }
 
 bool LocalEndpoint::FinishDrain(int index, process::Millis since) {
@@ -261,7 +261,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   constexpr std::array<const char*, 4> kNames = {"running", "pausing", "paused", "waking"};
   if (!endpoint_) return {.is_known = !is_finished()};
   const endpoint::EndpointState now = endpoint_->state();
-  process::Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  process::Problem problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
   if (problem.what.empty()) problem = pool_problem_;
   if (problem.what.empty()) problem = relay_problem_;
   return {.is_known = true,

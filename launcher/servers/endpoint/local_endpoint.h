@@ -59,7 +59,7 @@ class LocalEndpoint {
   void StartPause();
   void StartWake();
   void FinishJob();
-  void SetProblem(process::Story& slot, process::Story problem) const;
+  void SetProblem(process::Problem& slot, process::Problem problem) const;
 
   const LocalCluster& local_;
   endpoint::Forwarder& forwarder_;
@@ -69,16 +69,16 @@ class LocalEndpoint {
   std::optional<endpoint::Endpoint> endpoint_;
   Pools pools_;
   LoopbackRelays relays_;
-  process::Story relay_problem_;
+  process::Problem relay_problem_;
   pid_t server_pid_ = 0;  // of the primary's last offer; 0 if it is unknown
   bool has_writer_ = false;
   uint32_t waited_ = 0;  // see EndpointReport
   uint32_t aborted_ = 0;
-  process::Story pool_problem_;
+  process::Problem pool_problem_;
   std::map<int, Offered> offers_;  // by index
-  process::Story listen_problem_;
-  process::Story job_problem_;
-  process::Story objection_;  // to the last pause
+  process::Problem listen_problem_;
+  process::Problem job_problem_;
+  process::Problem objection_;  // to the last pause
   process::Millis retry_at_{};
   bool is_waking_ = false;  // what the job does
   std::future<absl::StatusOr<PauseOutcome>> job_;

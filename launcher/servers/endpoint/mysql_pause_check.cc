@@ -91,12 +91,12 @@ absl::StatusOr<PauseObjection> AskMysqlBeforePause(const std::string& engine,
     return absl::UnauthenticatedError("its login lacks SELECT and EVENT on all databases");
   ASSIGN_OR_RETURN(const auto events, QueryFirstColumn(mysql, kEnabledEventSql));
   if (!events.empty())
-    return process::Story{"", "a pause would skip the event " + events[0], "disable that event"};
+    return process::Problem{"", "a pause would skip the event " + events[0], "disable that event"};
   ASSIGN_OR_RETURN(
       const auto variables,
       QueryFirstColumn(mysql, engine == "mysql" ? kMysqlSetGlobalSql : kMariadbSetGlobalSql));
   if (!variables.empty()) {
-    return process::Story{
+    return process::Problem{
         "", "a pause would undo SET GLOBAL " + variables[0],
         absl::StrCat("pass it as an option, or undo it: ", process::Command({"restart", volume}))};
   }
@@ -105,8 +105,8 @@ absl::StatusOr<PauseObjection> AskMysqlBeforePause(const std::string& engine,
     ASSIGN_OR_RETURN(const auto rows,
                      QueryFirstColumn(mysql, absl::StrCat("SELECT 1 FROM ", table, " LIMIT 1")));
     if (rows.empty()) continue;
-    return process::Story{"", "a pause would empty the MEMORY table " + table,
-                          "empty it, or give it another engine"};
+    return process::Problem{"", "a pause would empty the MEMORY table " + table,
+                            "empty it, or give it another engine"};
   }
   return std::nullopt;
 }

@@ -10,7 +10,7 @@
 
 namespace hexad::launcher {
 
-using PauseObjection = std::optional<process::Story>;  // with `why` and `next`
+using PauseObjection = std::optional<process::Problem>;  // with `why` and `next`
 
 // UNAUTHENTICATED if the server rejects the login.
 absl::StatusOr<PauseObjection> AskMysqlBeforePause(const std::string& engine,

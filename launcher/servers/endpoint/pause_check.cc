@@ -34,9 +34,9 @@ PauseObjection AskSockets(const IdleServer& server) {
       const std::string bypass = socket.kind == counted ? DescribeBypass(server, socket) : "";
       if (bypass.empty()) continue;
       if (server.is_clone)
-        return process::Story{"", "it has a client at its " + bypass, "close that connection"};
-      return process::Story{"", absl::StrCat("clients of its ", bypass, " could not wake it"),
-                            "remove the setting that opens it"};
+        return process::Problem{"", "it has a client at its " + bypass, "close that connection"};
+      return process::Problem{"", absl::StrCat("clients of its ", bypass, " could not wake it"),
+                              "remove the setting that opens it"};
     }
   }
   return std::nullopt;
@@ -67,8 +67,8 @@ absl::StatusOr<PauseObjection> AskPostgres(pid_t postmaster, PrimaryAccess login
   ASSIGN_OR_RETURN(const auto job,
                    session.Query("SELECT jobid FROM cron.job WHERE active ORDER BY 1 LIMIT 1", 0));
   if (job.empty()) return std::nullopt;
-  return process::Story{"", absl::StrCat("a pause would skip pg_cron's job ", job[0]),
-                        "UPDATE cron.job SET active = false"};
+  return process::Problem{"", absl::StrCat("a pause would skip pg_cron's job ", job[0]),
+                          "UPDATE cron.job SET active = false"};
 }
 
 // Redis 6 does not count subcommands. CONFIG RESETSTAT may have hidden any of the others.
@@ -87,16 +87,16 @@ absl::StatusOr<PauseObjection> AskRedis(const std::string& volume, const Primary
   RedisSession session(login);
   ASSIGN_OR_RETURN(auto files, session.ReadInfo("persistence"));
   if (files["aof_rewrite_in_progress"] != "0" || files["aof_rewrite_scheduled"] != "0")
-    return process::Story{"", "it is rewriting its append-only file", "wait until that is done"};
+    return process::Problem{"", "it is rewriting its append-only file", "wait until that is done"};
   if (files["aof_enabled"] != "1" && files["rdb_changes_since_last_save"] != "0") {
-    return process::Story{"", "it has no append-only file, and changes since its last snapshot",
-                          "run SAVE"};
+    return process::Problem{"", "it has no append-only file, and changes since its last snapshot",
+                            "run SAVE"};
   }
   ASSIGN_OR_RETURN(const auto calls, session.ReadInfo("commandstats"));
   if (!HasChangedRedisSettings(calls)) return std::nullopt;
   ASSIGN_OR_RETURN(const auto acl_file, session.Call({"CONFIG", "GET", "aclfile"}));
   if (acl_file.size() == 2 && !acl_file[1].empty()) {
-    return process::Story{
+    return process::Problem{
         "", "its users or settings have changed since its start, and its aclfile may lack that",
         "run ACL SAVE and CONFIG REWRITE, then " + process::Command({"restart", volume})};
   }
@@ -118,7 +118,7 @@ PauseObjection FindPauseObjection(const IdleServer& server) {
     if (!absl::IsUnauthenticated(response.status())) break;
   }
   if (response.ok()) return *response;
-  return process::Story{
+  return process::Problem{
       "", absl::StrCat("Hexad cannot check what a pause would lose: ", response.status().message()),
       absl::IsUnauthenticated(response.status()) ? server.logins.back().login_help
                                                  : process::Command({"logs", server.volume})};

@@ -23,7 +23,7 @@ struct IdleServer {
   std::vector<PrimaryAccess> logins = {};  // at least one; tried until the server accepts one
 };
 
-// OK if it may pause. Otherwise a Story of why it stays awake, also if it could not be asked. It blocks,
+// OK if it may pause. Otherwise a Problem of why it stays awake, also if it could not be asked. It blocks,
 // and makes Redis save its changed settings.
 absl::Status CheckMayPause(const IdleServer& server);
 

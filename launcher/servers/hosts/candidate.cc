@@ -84,7 +84,7 @@ class HostSite final : public servers::ServerSite {
     launcher_.say(
         absl::StrCat("hexad serve", options_.is_clone ? " " + options_.volume : "", ": ", line));
   }
-  void Log(const process::Story& story) const {
+  void Log(const process::Problem& story) const {
     Log(absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why,
                      story.next.empty() ? "" : ".  Next: ", story.next));
   }
@@ -92,7 +92,7 @@ class HostSite final : public servers::ServerSite {
   // Logs an error unless it is the topic's previous one.
   void Warn(const std::string& topic, const absl::Status& status) {
     if (std::exchange(warned_[topic], status) != status && !status.ok())
-      Log(process::StoryOf(status));
+      Log(process::ProblemOf(status));
   }
 
   absl::Status Follow() override {
@@ -104,7 +104,7 @@ class HostSite final : public servers::ServerSite {
       if (pids.size() > 1) subject.server = pids[1];
     }
     checked_ = check_.Exchange(std::move(subject));
-    const std::optional<process::Story>& obstacle = checked_.fitness.obstacle;
+    const std::optional<process::Problem>& obstacle = checked_.fitness.obstacle;
     Warn("fitness", obstacle ? process::Refused(
                                    {"this host is not fit to serve", obstacle->why, obstacle->next})
                              : absl::OkStatus());
@@ -117,7 +117,7 @@ class HostSite final : public servers::ServerSite {
     const std::optional<absl::Status> read = watch_.last_read();
     if (!read) return;
     const bool is_empty = absl::IsNotFound(*read);
-    process::Story trouble = process::StoryOf(*read);
+    process::Problem trouble = process::ProblemOf(*read);
     if (is_empty) trouble.what = "volume " + options_.volume + " has no server";
     Warn("register",
          read->ok() ? *read
@@ -220,14 +220,14 @@ class HostSite final : public servers::ServerSite {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
-      if (!renewed.ok()) notices.push_back(process::StoryOf(renewed).what);
+      if (!renewed.ok()) notices.push_back(process::ProblemOf(renewed).what);
       if (run.options.is_stuck()) notices.emplace_back("its saved options are not applied yet");
       engine_version_ = RecipeVersion(serving.recipe_dir);
       if (!checked_.notice.empty()) notices.push_back(checked_.notice);
       report_.notice = absl::StrJoin(notices, "; ");
       report_.findings = run.inspection.Poll(run.process->engine(), serving, run.process->mount());
       if (!endpoint_.objection().ok())
-        report_.findings.notes.push_back(process::StoryOf(endpoint_.objection()));
+        report_.findings.notes.push_back(process::ProblemOf(endpoint_.objection()));
     }
   }
 
@@ -262,7 +262,7 @@ class HostSite final : public servers::ServerSite {
     report_.notice.clear();
   }
 
-  void Announce(process::Story& story, Severity severity) override {
+  void Announce(process::Problem& story, Severity severity) override {
     if (severity == Severity::kRoutine) return Log(story.what);
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
@@ -318,7 +318,7 @@ class HostSite final : public servers::ServerSite {
     if (run_ && run_->revision == revision_ && report_.phase == Phase::kServing) {
       const OptionResult result = run_->options.Step(*run_->process, spec_);
       Warn("options", result.problem);
-      options = {result.state, process::StoryOf(result.problem)};
+      options = {result.state, process::ProblemOf(result.problem)};
     }
     options.version = engine_version_;
     return options;
@@ -351,7 +351,7 @@ class HostSite final : public servers::ServerSite {
 
   void SendReport() {
     control::Candidate report = report_;
-    if (report.notice.empty()) report.notice = process::StoryOf(endpoint_.problem()).what;
+    if (report.notice.empty()) report.notice = process::ProblemOf(endpoint_.problem()).what;
     control::AnnounceCandidate(options_.volume, report);
     // The read carries the report. After a takeover it also shows whether our spec is still current.
     if (report.endpoint)
@@ -385,7 +385,7 @@ class HostSite final : public servers::ServerSite {
   std::string engine_version_;
   std::map<std::string, absl::Status> warned_;  // by topic
   process::Millis next_check_{};
-  process::Story earlier_failure_;  // under the previous spec: it explains a rollback
+  process::Problem earlier_failure_;  // under the previous spec: it explains a rollback
   process::Millis earlier_failure_until_{};
   process::Millis held_until_{};
 };

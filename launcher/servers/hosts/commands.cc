@@ -254,7 +254,7 @@ absl::StatusOr<RunningServer> ServeOnHosts(Launcher& launcher, const ServerReque
   if (absl::IsNotFound(server.status()) && !wanted.spec.origin.empty()) {
     const auto pod = launcher.record().deployment.FirstPod();
     return process::Failed(absl::StatusCode::kNotFound,
-                           {process::StoryOf(server.status()).what,
+                           {process::ProblemOf(server.status()).what,
                             "its settings are saved, but no host runs hexad-clones",
                             (pod ? pod->HelmUpgrade("--set clones.replicas=3")
                                  : process::Command({"init"}) + ", and join each host") +

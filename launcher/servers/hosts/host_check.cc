@@ -130,7 +130,7 @@ HostCheck::Result HostCheck::Examine(const Subject& subject) {
     ExamineServer(*engine, subject, result);
     const absl::Status told = shard_peers_.Step(subject.spec.shard, subject.report.epoch,
                                                 ServingOnHost(options_), peers_.callers());
-    if (!told.ok()) result.notice = "it may not reach all shards: " + process::StoryOf(told).what;
+    if (!told.ok()) result.notice = "it may not reach all shards: " + process::ProblemOf(told).what;
   } else if (active != nullptr && active->generation == subject.spec.generation &&
              active->fitness && active->fitness->needs) {
     needs_ = *active->fitness->needs;
@@ -163,16 +163,16 @@ void HostCheck::ExamineServer(const Engine& engine, const Subject& subject, Resu
                    engine.name, " ", options_.volume, " --switch-to HOST");
 }
 
-std::optional<process::Story> HostCheck::FindObstacle(const Engine& engine, int bundle,
-                                                      const Peers& peers) {
+std::optional<process::Problem> HostCheck::FindObstacle(const Engine& engine, int bundle,
+                                                        const Peers& peers) {
   if (!program_dirs_.ok())
-    return process::Story{"", process::StoryOf(program_dirs_.status()).what,
-                          "install its bundle again"};
+    return process::Problem{"", process::ProblemOf(program_dirs_.status()).what,
+                            "install its bundle again"};
   if (!engine.IsInstalled(*program_dirs_))
-    return process::Story{"", engine.title + " is not installed", engine.install};
+    return process::Problem{"", engine.title + " is not installed", engine.install};
   for (const control::Candidate& peer : peers) {
     if (bundle == 0 || !peer.fitness || peer.fitness->bundle <= bundle) continue;
-    return process::Story{
+    return process::Problem{
         "",
         absl::StrCat("it has bundle ", bundle, " and ", peer.name, " has ", peer.fitness->bundle,
                      ", so its password or certificate may be outdated"),

@@ -52,7 +52,8 @@ class HostCheck {
   // These use the disk, and may block. One runs at a time.
   Result Examine(const Subject& subject);
   void ExamineServer(const Engine& engine, const Subject& subject, Result& result);
-  std::optional<process::Story> FindObstacle(const Engine& engine, int bundle, const Peers& peers);
+  std::optional<process::Problem> FindObstacle(const Engine& engine, int bundle,
+                                               const Peers& peers);
   std::string InstalledVersion(const Engine& engine);
 
   const CandidateOptions options_;

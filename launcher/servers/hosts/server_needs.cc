@@ -71,10 +71,10 @@ std::string ParseEngineVersion(const std::string& text) {
   return "";
 }
 
-std::optional<process::Story> FindUnmetNeed(const Engine& engine, const std::string& version,
-                                            const control::ServerNeeds& needs) {
+std::optional<process::Problem> FindUnmetNeed(const Engine& engine, const std::string& version,
+                                              const control::ServerNeeds& needs) {
   if (!needs.version.empty() && !CanOpenDataOf(engine, version, needs.version)) {
-    return process::Story{
+    return process::Problem{
         "",
         absl::StrCat("the data is of ", engine.title, " ", needs.version, ", and it has ",
                      version.empty() ? "none that runs" : version),
@@ -82,7 +82,7 @@ std::optional<process::Story> FindUnmetNeed(const Engine& engine, const std::str
   }
   for (const std::string& file : needs.files) {
     if (access(file.c_str(), F_OK) == 0) continue;
-    return process::Story{
+    return process::Problem{
         "", absl::StrCat("it lacks ", file, ", which the server uses"),
         "install or copy it there; on the active host, dpkg -S names its package"};
   }

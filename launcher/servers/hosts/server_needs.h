@@ -26,7 +26,7 @@ std::vector<std::string> FilesInOptions(const Engine& engine,
 std::string ParseEngineVersion(const std::string& text);
 
 // `version` is this host's. The story's `what` is empty.
-std::optional<process::Story> FindUnmetNeed(const Engine& engine, const std::string& version,
-                                            const control::ServerNeeds& needs);
+std::optional<process::Problem> FindUnmetNeed(const Engine& engine, const std::string& version,
+                                              const control::ServerNeeds& needs);
 
 }  // namespace hexad::launcher

@@ -12,7 +12,7 @@ absl::Status SaveBranchLogins(const Launcher& launcher, SavedServer server) {
   server.spec.upgrade = {};
   absl::Status saved = RunRecipeTask(launcher, server, "save-logins");
   if (saved.ok()) return saved;
-  const process::Story cause = process::StoryOf(saved);
+  const process::Problem cause = process::ProblemOf(saved);
   return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", server.volume,

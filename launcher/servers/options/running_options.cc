@@ -51,7 +51,7 @@ OptionResult ChangeRunningOptions(const Engine& engine, RunningOptions change) {
   std::filesystem::remove_all(serving.recipe_dir, ignored);
   const std::string who = absl::StrCat(engine.title, " on volume ", serving.volume);
   if (absl::IsFailedPrecondition(refusal)) {
-    process::Story story = process::StoryOf(refusal);
+    process::Problem story = process::ProblemOf(refusal);
     story.what = who + " keeps running with its previous options";
     return {OptionState::kRefused, process::Failed(refusal.code(), story)};
   }

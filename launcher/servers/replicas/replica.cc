@@ -73,7 +73,7 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   const std::string why = DescribeDefect(core_.last_defect());
   failure_ = {};
   if (core_.last_defect() < RunDefect::kNewGeneration) {
-    failure_ = failure.ok() ? process::Story{why, "", ""} : process::StoryOf(failure);
+    failure_ = failure.ok() ? process::Problem{why, "", ""} : process::ProblemOf(failure);
     if (absl::IsFailedPrecondition(failure) || core_.failures() >= kReplicaAttempts) {
       gave_up_at_ = ReplicaClock();
     }
@@ -87,7 +87,7 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   run.reset();
 }
 
-process::Story Replica::Problem() const {
+process::Problem Replica::CurrentProblem() const {
   const std::string logs = process::Command({"logs", name_});
   if (starting_ != nullptr && starting_->waits_for_transaction()) {
     return {absl::StrCat("replica ", name_,
@@ -120,7 +120,7 @@ ReplicaReport Replica::Report() const {
   report.state = run != nullptr || failure_.what.empty() ? "starting" : "down";
   if (current_ != nullptr) report.state = core_.is_routed() ? "streaming" : "lagging";
   report.restarts = runs_ == 0 ? 0 : runs_ - 1;
-  report.problem = Problem();
+  report.problem = CurrentProblem();
   report.written_at_ms = MonotonicMillis().count();
   const bool is_blocked = starting_ != nullptr && starting_->waits_for_transaction();
   report.failed_at_ms = is_blocked

@@ -37,7 +37,7 @@ class Replica {
  private:
   void Execute(ReplicaCore::Action action, uint64_t generation);
   void Discard(std::unique_ptr<ReplicaRun>& run);
-  process::Story Problem() const;
+  process::Problem CurrentProblem() const;
 
   const ReplicaOptions options_;
   const std::string name_ = ReplicaName(options_.place.volume, options_.place.index);
@@ -49,7 +49,7 @@ class Replica {
   ReplicaTime release_at_ = {};
   uint64_t runs_ = 0;
   bool was_routed_ = false;
-  process::Story failure_;       // of the last run, until one is adopted
+  process::Problem failure_;     // of the last run, until one is adopted
   ReplicaTime gave_up_at_ = {};  // see ReplicaReport::failed_at_ms
 };
 

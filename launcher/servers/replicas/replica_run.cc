@@ -111,7 +111,7 @@ void ReplicaRun::StopServer() {
         {"its server to exit", has_opened_ ? kReplicaStopTimeout : kReplicaStopTimeout / 3, ""},
         [this]() -> absl::StatusOr<bool> { return StateOf(*process_) == ProcessState::kDown; });
     if (exited.ok()) return;
-    place_.log(process::StoryOf(exited).what);
+    place_.log(process::ProblemOf(exited).what);
   }
 }
 

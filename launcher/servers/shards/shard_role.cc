@@ -20,12 +20,12 @@ absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const Running
   return WithRedisPassword({.volume = shard.volume, .primary = access, .server_options = options});
 }
 
-std::optional<process::Story> FindDemotedShard(const std::string& volume,
-                                               const absl::StatusOr<PrimaryAccess>& access) {
+std::optional<process::Problem> FindDemotedShard(const std::string& volume,
+                                                 const absl::StatusOr<PrimaryAccess>& access) {
   if (!access.ok()) return std::nullopt;
   auto info = RedisSession(*access).ReadInfo("replication");
   if (!info.ok() || (*info)["role"] != "slave") return std::nullopt;
-  return process::Story{
+  return process::Problem{
       "shard " + volume + " is a Redis replica", "only a master can take slots",
       "send it CLUSTER RESET SOFT, then CLUSTER MEET with the address, port and bus port that "
       "CLUSTER NODES shows for another shard"};

@@ -17,8 +17,8 @@ namespace hexad::launcher {
 absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard);
 
 // Nothing also if the shard does not say; the callers' other checks report that.
-std::optional<process::Story> FindDemotedShard(const std::string& volume,
-                                               const absl::StatusOr<PrimaryAccess>& access);
+std::optional<process::Problem> FindDemotedShard(const std::string& volume,
+                                                 const absl::StatusOr<PrimaryAccess>& access);
 
 // The same, for the doctor of hosts. It runs on the shard's host.
 control::ServerFindings InspectHostShard(const Serving& serving);

@@ -64,7 +64,7 @@ class HealthTextTest : public testing::Test {
     return std::string(control::CostOfWipe(cluster_, {node}, node).Check(false).message());
   }
 
-  control::ClusterPicture cluster_;
+  control::ClusterStatus cluster_;
 };
 
 TEST_F(HealthTextTest, AMissingCopyIsNamedAndCostsOnlyItsVolume) {

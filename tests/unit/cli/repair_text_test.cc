@@ -77,7 +77,7 @@ class RepairTextTest : public testing::Test {
     return text;
   }
 
-  control::ClusterPicture cluster_;
+  control::ClusterStatus cluster_;
 };
 
 TEST_F(RepairTextTest, AWholeClusterHasNothingToTell) {

@@ -39,7 +39,7 @@ class VolumeSpaceTest : public testing::Test {
   }
 
   control::AdminClient::Descriptions descriptions_;
-  control::ClusterPicture cluster_;
+  control::ClusterStatus cluster_;
 };
 
 TEST_F(VolumeSpaceTest, SumsTheLargestSweptCopyOfEachPg) {

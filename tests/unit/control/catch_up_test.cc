@@ -12,8 +12,8 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 // Six nodes with one PG; the first `down` of them do not respond.
-ClusterPicture SixNodes(int down = 0) {
-  ClusterPicture cluster;
+ClusterStatus SixNodes(int down = 0) {
+  ClusterStatus cluster;
   PgPicture pg;
   for (int i = 0; i < 6; ++i) {
     NodePicture& node = cluster.nodes.emplace_back();
@@ -27,7 +27,7 @@ ClusterPicture SixNodes(int down = 0) {
 }
 
 TEST(CatchUpTest, AnyUnhealthyCopyHoldsUpItsNodeAndTheCluster) {
-  ClusterPicture cluster = SixNodes();
+  ClusterStatus cluster = SixNodes();
   EXPECT_THAT(CatchUpObstacles(cluster, ""), IsEmpty());
   for (const CopyState state :
        {CopyState::kUnknown, CopyState::kBehind, CopyState::kFull, CopyState::kMissing,
@@ -49,7 +49,7 @@ TEST(CatchUpTest, ANodeNeedsAReadQuorumToCompareWith) {
 }
 
 TEST(CatchUpTest, AWipedNodeIsNotReadyBeforeItVotes) {
-  ClusterPicture cluster = SixNodes();
+  ClusterStatus cluster = SixNodes();
   cluster.nodes[0].state = NodeState::kAmnesiac;
   EXPECT_THAT(CatchUpObstacles(cluster, "n1"),
               ElementsAre("n1 is empty, and no compute has admitted it yet"));
@@ -59,7 +59,7 @@ TEST(CatchUpTest, AWipedNodeIsNotReadyBeforeItVotes) {
 }
 
 TEST(CatchUpTest, AServerThatShouldRunNeedsItsStandbys) {
-  ClusterPicture cluster = SixNodes();
+  ClusterStatus cluster = SixNodes();
   cluster.volumes[0].server = "redis";
   ServerStatus& status = cluster.volumes[0].server_status;
   EXPECT_THAT(ServerObstacles(cluster, {"main"}), IsEmpty()) << "it is stopped";
@@ -78,7 +78,7 @@ TEST(CatchUpTest, AServerThatShouldRunNeedsItsStandbys) {
 }
 
 TEST(CatchUpTest, HealthThatWasNotCheckedIsAnObstacle) {
-  ClusterPicture cluster = SixNodes();
+  ClusterStatus cluster = SixNodes();
   cluster.health = {};
   EXPECT_THAT(CatchUpObstacles(cluster, "n1"), testing::Not(IsEmpty()));
 }

@@ -221,7 +221,7 @@ TEST_F(InitAndJoin, ARestoredDirectoryNeverCatchesUpButAHostMaySkipBundles) {
   ASSERT_TRUE(Join("prod/h1.tar").ok());
   for (int renewal = 0; renewal < 3; ++renewal) {
     Init({}, "restored");
-    EXPECT_EQ(process::StoryOf(Join("restored/h1.tar").status()).why,
+    EXPECT_EQ(process::ProblemOf(Join("restored/h1.tar").status()).why,
               "it would stop hexad-server@cart");
     Init({});
   }

@@ -67,7 +67,7 @@ class AdminDirectory : public testing::Test {
   std::string Instead(const std::string& line) const {
     const absl::Status status = Check(line);
     EXPECT_EQ(process::ExitCodeOf(status), process::ExitCode::kRefused) << line;
-    return process::StoryOf(status).next;
+    return process::ProblemOf(status).next;
   }
   const std::string& directory() const { return directory_; }
 
@@ -109,7 +109,7 @@ TEST_F(AdminDirectory, OnKubernetesTheCommandsAreThoseOfKubectlAndHelm) {
 
 TEST_F(AdminDirectory, AnUnusableCertificateIsReportedFirstAndInitStillRuns) {
   std::filesystem::resize_file(directory() + "/admin/tls.crt", 0);
-  const process::Story story = process::StoryOf(Check("status"));
+  const process::Problem story = process::ProblemOf(Check("status"));
   EXPECT_THAT(story.why, HasSubstr("admin/tls.crt"));
   EXPECT_THAT(story.next, HasSubstr("hexad init"));
   EXPECT_TRUE(Check("init").ok());

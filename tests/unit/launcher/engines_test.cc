@@ -86,10 +86,10 @@ class ServeScript : public testing::Test {
     if (geteuid() != 0) return;
     prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
   }
-  process::Story ExpectRefusal() {
+  process::Problem ExpectRefusal() {
     EXPECT_EQ(Serve(), "");
     EXPECT_EQ(exit_code_, kRefusesData);
-    return process::StoryOf(RecipeRefusal(engine_, serving_));
+    return process::ProblemOf(RecipeRefusal(engine_, serving_));
   }
 
   std::string root_;
@@ -237,7 +237,7 @@ TEST_F(ServeScript, KeepsOptionsOutOfItsArguments) {
 TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
   Serve();
   Shell("mkdir ../out && echo row >../out/t && ln -s ../../../out \"fake/data/it's here\"");
-  const process::Story refusal = ExpectRefusal();
+  const process::Problem refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("../../../out, which is outside volume shop"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -248,7 +248,7 @@ TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
 TEST_F(ServeScript, RefusesALinkInPlaceOfItsOwnFiles) {
   Serve();
   Shell("echo private >../outside && ln -sf ../../outside fake/options");
-  const process::Story refusal = ExpectRefusal();
+  const process::Problem refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("fake/options links to ../../outside"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -338,7 +338,7 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
   })sh";
   Serve();
   engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
-  const process::Story refusal = ExpectRefusal();
+  const process::Problem refusal = ExpectRefusal();
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4) + " && rm -r ../kept");
   Shell(ExpectRefusal().next);
   EXPECT_THAT(Serve(), HasSubstr("a = \"42\""));

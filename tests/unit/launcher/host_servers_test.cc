@@ -73,7 +73,7 @@ TEST_F(HostServers, TheDefaultRangeHoldsTheMostClones) {
   request.volume = "more";
   EXPECT_TRUE(launcher::SharesPort("more", all["7"], all));
   const auto refusal = [&] {
-    return process::StoryOf(launcher::PlanServerOnHosts(clone, request, all).status());
+    return process::ProblemOf(launcher::PlanServerOnHosts(clone, request, all).status());
   };
   EXPECT_THAT(refusal().why, testing::HasSubstr("100 clones"));
   all["7"].stopped = true;
@@ -111,13 +111,13 @@ TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
 TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   std::vector hosts = {Host("h1", Phase::kServing, 5), Host("h2", Phase::kStandby)};
   const auto refusal = [&](const std::string& host) {
-    return process::StoryOf(CheckSwitchover(spec_, hosts, host)).why;
+    return process::ProblemOf(CheckSwitchover(spec_, hosts, host)).why;
   };
   EXPECT_EQ(refusal("h2"), "h1 runs an older release");
   hosts[0].fitness = hosts[1].fitness = HostFitness();
   EXPECT_TRUE(CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
-  hosts[1].fitness = {.obstacle = process::Story{"", "it lacks x", ""}};
+  hosts[1].fitness = {.obstacle = process::Problem{"", "it lacks x", ""}};
   EXPECT_EQ(refusal("h2"), "it lacks x");
   const ServerStatus status = StatusOf(hosts).server_status;
   EXPECT_EQ(status.supervisors.at(1).phase, "unfit");
@@ -126,7 +126,7 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
 
 TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {
   Candidate unfit = Host("h2", Phase::kStandby);
-  unfit.fitness = {.obstacle = process::Story{"", "its disk hangs too", ""}};
+  unfit.fitness = {.obstacle = process::Problem{"", "its disk hangs too", ""}};
   std::vector peers = {unfit, FailedHost("h3", Phase::kStandby), Host("h4", Phase::kIdle)};
   EXPECT_FALSE(HasSuccessor(peers, spec_));
   peers.push_back(Host("h5", Phase::kStandby));

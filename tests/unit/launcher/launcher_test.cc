@@ -238,8 +238,8 @@ TEST(WaitTest, SaysWhatItWaitedFor) {
 }
 
 // A volume with one PG of six segments, some nodes of which are down.
-control::ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
-  control::ClusterPicture cluster;
+control::ClusterStatus PictureWithDown(const std::vector<std::string>& down) {
+  control::ClusterStatus cluster;
   control::PgPicture pg;
   for (const NodeRecord& record : SixNodes().nodes) {
     control::NodePicture node;
@@ -258,7 +258,7 @@ control::ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
 }
 
 TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
-  const control::ClusterPicture cluster = PictureWithDown({});
+  const control::ClusterStatus cluster = PictureWithDown({});
   const control::VolumeSlack slack = control::SlackOf(cluster.volumes[0], cluster);
   EXPECT_EQ(slack.write.nodes, 2);
   EXPECT_EQ(slack.write.azs, 1);
@@ -268,7 +268,7 @@ TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
 }
 
 TEST(SlackTest, AnAmnesiacNodeCountsForNothing) {
-  control::ClusterPicture cluster = PictureWithDown({"n1", "n2"});
+  control::ClusterStatus cluster = PictureWithDown({"n1", "n2"});
   cluster.nodes[2].state = control::NodeState::kAmnesiac;
   cluster = WithHealth(cluster);
   const control::VolumeSlack slack = control::SlackOf(cluster.volumes[0], cluster);
@@ -277,7 +277,7 @@ TEST(SlackTest, AnAmnesiacNodeCountsForNothing) {
 }
 
 TEST(SlackTest, AFullDiskIsReadAndStoresNothing) {
-  control::ClusterPicture cluster = PictureWithDown({});
+  control::ClusterStatus cluster = PictureWithDown({});
   cluster.compute_answers = true;
   const auto takes_writes = [&] {
     return control::TakesWrites(cluster.volumes[0], WithHealth(cluster));
@@ -294,7 +294,7 @@ TEST(SlackTest, AFullDiskIsReadAndStoresNothing) {
 }
 
 TEST(SlackTest, NoWriteSucceedsWithoutAWriter) {
-  control::ClusterPicture cluster = PictureWithDown({});
+  control::ClusterStatus cluster = PictureWithDown({});
   EXPECT_FALSE(control::TakesWrites(cluster.volumes[0], cluster)) << "the compute is down";
   cluster.compute_answers = true;
   EXPECT_TRUE(control::TakesWrites(cluster.volumes[0], cluster))

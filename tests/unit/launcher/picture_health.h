@@ -1,4 +1,4 @@
-// For tests that write a ClusterPicture by hand: adds the health that a survey would have found.
+// For tests that write a ClusterStatus by hand: adds the health that a survey would have found.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 namespace hexad::launcher {
 
 inline compute::PgHealth HealthOfPicture(control::PgPicture& pg,
-                                         const control::ClusterPicture& cluster) {
+                                         const control::ClusterStatus& cluster) {
   compute::PgHealth health;
   health.membership = pg.membership;
   health.members.resize(pg.membership.members.size());
@@ -27,7 +27,7 @@ inline compute::PgHealth HealthOfPicture(control::PgPicture& pg,
 }
 
 // All volumes share the PGs of the first, as clones do.
-inline control::ClusterPicture WithHealth(control::ClusterPicture cluster) {
+inline control::ClusterStatus WithHealth(control::ClusterStatus cluster) {
   cluster.health = {};
   cluster.names_checked = true;
   for (control::NodePicture& node : cluster.nodes) {

@@ -45,8 +45,8 @@ class PostgresFindings : public testing::Test {
     control::ServerFindings findings;
     CheckReplicationSlots(data_, "it", findings);
     std::string text;
-    for (const process::Story& story : findings.problems) text += "problem: " + story.what + ";";
-    for (const process::Story& story : findings.notes) text += "note: " + story.what + ";";
+    for (const process::Problem& story : findings.problems) text += "problem: " + story.what + ";";
+    for (const process::Problem& story : findings.notes) text += "note: " + story.what + ";";
     return text;
   }
   bool ArchiverHasProblem(PostgresProcess archiver) const {
@@ -122,7 +122,7 @@ TEST_F(PostgresFindings, AnArchiverHasAProblemIfItFailedOrAFileIsOverdue) {
 TEST_F(PostgresFindings, ACandidatesReportCarriesThemWithinItsSize) {
   control::Candidate host;
   const std::string text(1'000, 'x');
-  host.findings = {.problems = std::vector<process::Story>(3, {text, text, text}),
+  host.findings = {.problems = std::vector<process::Problem>(3, {text, text, text}),
                    .notes = {{"what", "why", "next"}}};
   const std::string state = control::EncodeCandidate(host);
   EXPECT_LE(state.size(), proto::kMaxCallerStateBytes);

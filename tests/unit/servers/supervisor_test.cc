@@ -42,7 +42,7 @@ struct MemorySite final : ServerSite {
     events.emplace_back(action == SupervisorCore::Action::kStop ? "stop" : "kill");
     End();
   }
-  void Announce(process::Story& story, Severity /*severity*/) override {
+  void Announce(process::Problem& story, Severity /*severity*/) override {
     events.push_back(story.what);
   }
   bool Publish(const SupervisorState& state) override {

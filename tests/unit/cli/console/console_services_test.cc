@@ -47,7 +47,7 @@ TEST(ServiceRowsTest, ABackupThatCannotBeListedIsNotReportedAsMissing) {
 }
 
 TEST(WorkloadLoginTest, NeedsALocalServerThatSpeaksPostgresProtocol) {
-  control::ClusterPicture cluster;
+  control::ClusterStatus cluster;
   cluster.volumes = {PostgresVolume(), {.name = "main", .sql = "127.0.0.1:7093"}, {.name = "raw"}};
   EXPECT_EQ(WorkloadLogin(cluster, "shop")->address, "127.0.0.1:7081");
   EXPECT_EQ(WorkloadLogin(cluster, "main")->database, "main");
