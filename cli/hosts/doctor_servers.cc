@@ -73,10 +73,10 @@ void AddServerFindings(const control::ClusterStatus& cluster, Findings& findings
     const auto candidates = control::CandidatesOf(cluster.callers, volume.name);
     const control::Candidate* active = control::ActiveCandidateOf(candidates, volume.epoch);
     if (active == nullptr) continue;
-    for (const auto& [what, why, next] : active->findings.problems)
-      findings.push_back({Severity::kProblem, what, why, next});
-    for (const auto& [what, why, next] : active->findings.notes)
-      findings.push_back({Severity::kNote, what, why, next});
+    for (const process::Problem& one : active->findings.problems)
+      findings.push_back({Severity::kProblem, one.what, one.why, one.next});
+    for (const process::Problem& one : active->findings.notes)
+      findings.push_back({Severity::kNote, one.what, one.why, one.next});
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "process/messages/paste.h"  // for what to do next
+#include "process/messages/problem.h"
 
 namespace hexad::process {
 
@@ -17,13 +18,6 @@ enum class ExitCode : int {
   kFailed = 1,
   kUsage = 2,    // the command line (or a file that it names) is wrong: nothing was tried
   kRefused = 3,  // it would break a promise; --force does it
-};
-
-// `why` and `next` may be empty.
-struct Problem {
-  std::string what;
-  std::string why;
-  std::string next;
 };
 
 absl::Status Failed(absl::StatusCode code, const Problem& problem);
