@@ -99,10 +99,8 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
   status.endpoint->clients = report->clients;
   status.endpoint->waiting = report->waiting;
   status.endpoint->metrics = report->metrics;
-  const auto& [what, why, next] = report->problem;
-  if (!what.empty()) status.problems.push_back({what, why, next});
-  if (const auto& awake = report->objection; !awake.what.empty())
-    status.notes.push_back({awake.what, awake.why, awake.next});
+  if (!report->problem.what.empty()) status.problems.push_back(report->problem);
+  if (!report->objection.what.empty()) status.notes.push_back(report->objection);
 }
 
 }  // namespace

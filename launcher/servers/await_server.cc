@@ -68,8 +68,7 @@ class StartWatch {
   absl::StatusOr<bool> IsBehindEndpoint(const SavedServer& server) {
     const auto report = endpoint::QueryEndpoint(local_.dir().folder(), server.volume);
     if (report && report->is_known && !report->is_listening) {
-      const auto& [what, why, next] = report->problem;
-      return process::Failed(absl::StatusCode::kUnavailable, {what, why, next});
+      return process::Failed(absl::StatusCode::kUnavailable, report->problem);
     }
     // Until then, a pool may still have a transaction on a replica from before a backtrack.
     const bool has_drained = report && report->draining == 0;

@@ -10,11 +10,14 @@
 
 #include "process/sockets.h"
 
+namespace hexad::process {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Problem, what, why, next)
+}  // namespace hexad::process
+
 namespace hexad::endpoint {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackendOffer, index, generation, port, pids)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointRequest, kind, volume, offer)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointReport::Problem, what, why, next)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(EndpointReport, is_known, generation, activity,
                                                 writer_generation, replicas, clients, waiting,
                                                 draining, held, waited, aborted, is_pooling,

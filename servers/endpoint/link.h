@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "process/messages/problem.h"
 #include "process/unique_fd.h"
 
 namespace hexad::endpoint {
@@ -32,12 +33,6 @@ struct EndpointRequest {
 };
 
 struct EndpointReport {
-  struct Problem {
-    std::string what = {};
-    std::string why = {};
-    std::string next = {};
-  };
-
   bool is_known = false;           // false: it does nothing for this volume
   uint64_t generation = 0;         // of the spec that it has applied
   std::string activity = {};       // running, pausing, paused or waking
@@ -53,9 +48,9 @@ struct EndpointReport {
   uint32_t aborted = 0;
   bool is_pooling = false;  // PgBouncer runs, and may have idle clients
   bool is_listening = false;
-  Problem problem = {};      // why it cannot listen, wake or pause
-  std::string metrics = {};  // HOST:PORT
-  Problem objection = {};    // why the server stayed awake when it was last idle
+  process::Problem problem = {};    // why it cannot listen, wake or pause
+  std::string metrics = {};         // HOST:PORT
+  process::Problem objection = {};  // why the server stayed awake when it was last idle
 };
 
 std::string EncodeEndpointRequest(const EndpointRequest& request);

@@ -277,8 +277,8 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
           .aborted = aborted_,
           .is_pooling = pools_.state().is_running,
           .is_listening = listen_problem_.what.empty(),
-          .problem = {problem.what, problem.why, problem.next},
-          .objection = {objection_.what, objection_.why, objection_.next}};
+          .problem = std::move(problem),
+          .objection = objection_};
 }
 
 }  // namespace hexad::launcher
