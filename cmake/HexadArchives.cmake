@@ -1,5 +1,5 @@
 # gRPC, protobuf, Abseil and RocksDB are linked from Debian's archives, not from its shared libraries
-# (docs/internals/decisions/0015-the-libraries-of-a-commit-are-linked-in.md).
+# (docs/internals/decisions/0015-link-the-commit-paths-libraries-statically.md).
 option(HEXAD_ARCHIVES "Link gRPC, protobuf, Abseil and RocksDB into the programs: faster, but apt does not update them" ON)
 if(HEXAD_SANITIZE) # TSan tells what it has not instrumented by the library that it stands in
   set(HEXAD_ARCHIVES OFF)
