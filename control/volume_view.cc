@@ -143,7 +143,7 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
     return cluster_.client().ReadPage(request, process::Millis(patience_.millis()));
   }
   ASSIGN_OR_RETURN(const Lsn at, read_point == 0 ? ConfirmNewest() : Lsn(read_point));
-  RETURN_IF_ERROR(volume_->PinReadPointAt(at).status());
+  ASSIGN_OR_RETURN(const auto pinned, volume_->PinReadPointAt(at));
   ASSIGN_OR_RETURN(auto read, volume_->ReadPage(PageNo(page), at));
   v1::ReadPagesAnswer answer;
   answer.set_page(page);

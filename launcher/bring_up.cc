@@ -249,7 +249,7 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
   RETURN_IF_ERROR(CheckUsersCanBeFiltered(allowed));
   ASSIGN_OR_RETURN(auto dir, OpenOrCreate(folder, request, options));
   Launcher launcher(std::move(dir), options);
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   if (request.allow_users) RETURN_IF_ERROR(KeepAllowedUsers(launcher, allowed));
   RETURN_IF_ERROR(launcher.dir().CheckNotRecovering());
   RETURN_IF_ERROR(launcher.dir().CheckTopologyFile());

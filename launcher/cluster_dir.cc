@@ -172,7 +172,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   if (error) return CannotMake(shown, error.message());
   // Of two that make it at once, the second finds the cluster of the first.
   ClusterDir dir(folder, shown, {});
-  RETURN_IF_ERROR(dir.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, dir.Lock());
   RETURN_IF_ERROR(CheckUsable(folder, shown));
   if (!record.on_hosts()) {
     ASSIGN_OR_RETURN(auto block, ClaimPortBlock(folder));

@@ -27,7 +27,7 @@ bool IsServerPaused(const Launcher& launcher, const std::string& volume,
 
 // The compute opens what the folder remembers.
 absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists) {
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   ClusterRecord record = launcher.record();
   std::erase(record.clones, clone);
   if (exists) record.clones.push_back(clone);

@@ -38,7 +38,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   spec.force = options.force;
   spec.use_reserve = options.use_reserve;
   spec.cache = options.cache;
-  RETURN_IF_ERROR(launcher->Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher->Lock());
   ASSIGN_OR_RETURN(const auto mounted, launcher::StartMount(*launcher, spec));
   if (session.json) {
     session.Print({{"name", mounted.name},
@@ -87,7 +87,7 @@ absl::Status RunUmount(const Session& session, const std::string& name) {
     if (stopped.ok() && session.json) session.Print({{"unmounted", served->name}});
     return stopped;
   }
-  RETURN_IF_ERROR(launcher->Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher->Lock());
   const auto mount = launcher::FindMount(launcher->dir(), name);
   if (mount.has_value()) {
     RETURN_IF_ERROR(launcher::StopMount(*launcher, *mount));

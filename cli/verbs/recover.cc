@@ -269,7 +269,7 @@ absl::Status RecoverPages(const Session& session, const RecoverOptions& options,
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
                                                       launcher::Launcher& launcher) {
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   auto stored = launcher::ReadStoredPlans(launcher.dir());
   if (!stored.ok()) return stored;
   if (const auto& plan = stored->unfinished ? stored->unfinished : stored->rebuilding) {
@@ -301,7 +301,7 @@ absl::StatusOr<std::optional<control::Plan>> RecoverCluster(const Session& sessi
     RETURN_IF_ERROR(GetConsent(session, options, choice.plan));
     session.Take();
   }
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   ASSIGN_OR_RETURN(const auto now, launcher::ReadStoredPlans(launcher.dir()));
   if (now.unfinished != stored.unfinished || launcher.record().cluster != cluster ||
       launcher.record().nodes.size() != nodes) {

@@ -53,7 +53,7 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
   if (!launcher.ok()) return launcher.status();
   ASSIGN_OR_RETURN(auto spec, ParseMountTarget(*launcher, options.volume, options.at));
   if (!spec.at) RETURN_IF_ERROR(launcher::PrepareName(*launcher, spec.volume));
-  RETURN_IF_ERROR(launcher->Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher->Lock());
   if (!spec.at) {
     ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher->dir()));
     compute::CreateOptions create;

@@ -302,7 +302,7 @@ absl::StatusOr<HostsPlan> InitDirectory(const std::string& directory, const Init
   if (!plan.ok() || dry_run) return plan;
   if (!dir.ok()) dir = ClusterDir::Create(directory, plan->record, /*choose_ports=*/false);
   if (!dir.ok()) return dir.status();
-  RETURN_IF_ERROR(dir->Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, dir->Lock());
   // Another command may have changed the record while we waited.
   RETURN_IF_ERROR(dir->Reload());
   plan = PlanHosts(request, &dir->record());

@@ -115,7 +115,7 @@ absl::StatusOr<bool> OpenVolumes(Launcher& launcher, std::vector<std::string>& w
 }  // namespace
 
 absl::Status FormHosts(Launcher& launcher) {
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   ASSIGN_OR_RETURN(const auto nodes, AwaitNodes(launcher));
   ASSIGN_OR_RETURN(auto plan, PlanForming(launcher.record(), nodes, RandomId()));
   ClusterRecord& record = plan.record;

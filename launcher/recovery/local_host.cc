@@ -98,7 +98,7 @@ absl::Status LocalHost::Clone(const backtrack::CloneOptions& options) {
 }
 
 absl::StatusOr<Lsn> LocalHost::Open(const std::string& volume) {
-  RETURN_IF_ERROR(launcher_->Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher_->Lock());
   const ClusterRecord& record = launcher_->record();
   ASSIGN_OR_RETURN(const auto cluster, ConnectionsOf(launcher_->dir(), record.Topology())
                                            .ConnectEngineUnchecked(control::kNodeTimeout));

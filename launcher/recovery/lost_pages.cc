@@ -162,7 +162,7 @@ absl::Status ZeroLostPages(Launcher& launcher, const std::string& name,
     return absl::DataLossError(
         "page 0 is lost, and with zeros there the next writer would format the volume");
   }
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   const control::ClusterStatus cluster = CollectStatus(launcher.cluster());
   const auto seen = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (seen != cluster.volumes.end() && !seen->writer.empty()) {

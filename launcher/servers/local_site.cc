@@ -312,7 +312,7 @@ class LocalSite final : public servers::ServerSite {
 };
 
 absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
-  RETURN_IF_ERROR(local.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, local.Lock());
   // In a copied directory, the nodes' addresses lead to the original cluster.
   if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
   auto server = SyncServer(local, volume);

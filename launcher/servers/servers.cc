@@ -35,7 +35,7 @@ namespace {
 
 template <class Function>
 auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(function()) {
-  RETURN_IF_ERROR(launcher.Lock().status());
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   return function();
 }
 

@@ -66,6 +66,18 @@ std::vector<std::string> ThrowingReads(const std::string& path, const std::strin
   return {path + " reads by std::istreambuf_iterator"};
 }
 
+// A lock or pin is released with the temporary that holds it.
+std::vector<std::string> DiscardedGuards(const std::string& path, const std::string& text) {
+  static const RE2 kDiscard(R"(RETURN_IF_ERROR\(.*\b(Lock|Pin)\w*\(.*\)\.status\(\)\))");
+  if (!RE2::PartialMatch(WithoutComments(text), kDiscard)) return {};
+  return {path + " releases a lock or pin at once"};
+}
+
+TEST(SourceRules, CatchAPlantedDiscardedLock) {
+  EXPECT_THAT(DiscardedGuards("x.cc", "RETURN_IF_ERROR(dir.Lock().status());"), SizeIs(1));
+  EXPECT_THAT(DiscardedGuards("x.cc", "ASSIGN_OR_RETURN(auto lock, dir.Lock());"), IsEmpty());
+}
+
 TEST(SourceRules, CatchAPlantedSleep) {
   EXPECT_THAT(Sleeps("tests/unit/x.cc", "std::this_thread::sleep_for(kPause);"),
               ElementsAre("tests/unit/x.cc calls sleep_for"));
@@ -148,8 +160,8 @@ TEST(SourceRules, HoldForEverySource) {
   for (const std::string& path : sources) {
     if (path == kThisFile) continue;
     const std::string text = ReadFile(path);
-    for (const auto rule :
-         {Sleeps, ForeignChannels, ForeignCitations, WallClockWaits, ThrowingReads}) {
+    for (const auto rule : {Sleeps, ForeignChannels, ForeignCitations, WallClockWaits,
+                            ThrowingReads, DiscardedGuards}) {
       for (const std::string& one : rule(path, text)) found.push_back(one);
     }
   }

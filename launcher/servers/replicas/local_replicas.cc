@@ -260,7 +260,7 @@ absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& repl
 absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
   FileLock awake = AwakeLock(local.dir(), replica.volume);
   {
-    RETURN_IF_ERROR(local.Lock().status());
+    ASSIGN_OR_RETURN(const auto lock, local.Lock());
     ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), replica.volume));
     if (server.spec.stopped) {
       return process::Failed(absl::StatusCode::kFailedPrecondition,
