@@ -12,7 +12,8 @@
 #include "cli/format.h"
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
-#include "cli/repair_text.h"
+#include "control/status/job_health.h"
+#include "control/status/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
@@ -58,7 +59,7 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture
       absl::StrCat(process::Command({"up"}), " adds it and rebuilds it from its peers"));
 }
 
-Finding FindingOf(const WaitText& wait) {
+Finding FindingOf(const control::WaitText& wait) {
   using For = control::RepairWait::For;
   const control::RepairWait& first = wait.first;
   switch (first.what) {
@@ -87,7 +88,7 @@ void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
         absl::StrCat("the rebuild of ", node.id, " is stalled at ", node.filling->percent, " %"),
         node.filling->trouble, process::Command({"logs", node.id})));
   } else if (node.filling) {
-    findings.push_back({Severity::kNote, FillText(node),
+    findings.push_back({Severity::kNote, control::FillText(node),
                         "it counts toward a PG's quorum once it has caught up", watch});
   }
   if (node.abstains) {
@@ -315,10 +316,11 @@ std::string WayToAQuorum(const control::VolumeSlack& slack, const control::Clust
 
 void CheckRepairs(const control::ClusterStatus& cluster, Findings& findings) {
   for (const control::NodePicture& node : cluster.nodes) CheckRepairOf(node, findings);
-  for (const WaitText& wait : WaitsInWords(cluster)) findings.push_back(FindingOf(wait));
+  for (const control::WaitText& wait : control::WaitsInWords(cluster))
+    findings.push_back(FindingOf(wait));
   for (const control::NodePicture& node : cluster.nodes) {
     if (!node.slow) continue;
-    const SlowText slow = SlowInWords(node);
+    const control::SlowText slow = control::SlowInWords(node);
     findings.push_back(
         {Severity::kNote, slow.what, slow.figure,
          absl::StrCat("commits do not wait for it while four others are fast; if it stays slow: ",
@@ -367,6 +369,7 @@ control::ClusterStatus LookForDoctor(const launcher::Launcher& launcher) {
     });
   });
   FindRoles(launcher, cluster);
+  AddCopyCommands(cluster.jobs);
   return cluster;
 }
 
@@ -375,7 +378,7 @@ void CheckJobs(const control::JobsPicture& jobs, Findings& findings) {
     findings.push_back({Severity::kNote, "backups and mirrors were not checked", jobs.error, ""});
   }
   for (const control::JobStatus& job : jobs.all) {
-    const JobText text = DescribeJob(job, jobs);
+    const control::JobHealth text = DescribeJob(job, jobs);
     for (const process::Problem& problem : text.problems) {
       findings.push_back(ProblemFinding(problem.what, problem.why, problem.next));
     }

@@ -10,8 +10,8 @@
 #include "cli/doctor.h"
 #include "cli/format.h"
 #include "cli/replicas/replica_text.h"
-#include "cli/status/volume_space.h"
 #include "control/status/slack.h"
+#include "control/status/space_holders.h"
 #include "process/messages/explain.h"
 
 namespace hexad::cli {

@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "cli/branches/policy_text.h"
 #include "cli/jobs/job_text.h"
-#include "cli/repair_text.h"
 #include "cli/replicas/replica_text.h"
 #include "cli/status/page_reads.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
+#include "control/status/repair_text.h"
 #include "proto/version_text.h"
 
 namespace hexad::cli {
@@ -82,8 +82,9 @@ Json ToJson(const control::NodePicture& node) {
   }
   Json slow = nullptr;
   if (node.slow) {
-    slow = {
-        {"what", SlowInWords(node).part}, {"us", node.slow->us}, {"peers_us", node.slow->peers_us}};
+    slow = {{"what", control::SlowInWords(node).part},
+            {"us", node.slow->us},
+            {"peers_us", node.slow->peers_us}};
   }
   Json rollback = nullptr;
   if (node.rollback) {

@@ -7,13 +7,13 @@
 #include "cli/format.h"
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
-#include "cli/repair_text.h"
 #include "cli/replicas/replica_text.h"
 #include "cli/status/page_reads.h"
 #include "cli/status_view.h"
 #include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "cli/target.h"
+#include "control/status/repair_text.h"
 #include "launcher/faults.h"
 #include "process/messages/explain.h"
 #include "proto/version_text.h"
@@ -48,7 +48,7 @@ std::string ConditionOf(const control::NodePicture& node) {
   if (node.directory_deleted) return "directory deleted";
   if (node.disk_full) return "disk full";
   if (node.filling) return absl::StrCat("filling ", node.filling->percent, " %");
-  return node.slow ? absl::StrCat("slow ", SlowInWords(node).part) : "up";
+  return node.slow ? absl::StrCat("slow ", control::SlowInWords(node).part) : "up";
 }
 
 std::string Shown(const control::NodePicture& node) {
@@ -194,15 +194,15 @@ bool LacksCopy(const control::PgPicture& pg, const control::NodePicture& node) {
 }
 
 void PrintRepairs(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
-  if (const std::string repair = RepairText(cluster); !repair.empty()) {
+  if (const std::string repair = control::RepairText(cluster); !repair.empty()) {
     out << "  " << Paint("Repair:", Colour::kWarning, colour) << " " << repair << "\n";
   }
-  if (const std::string spreading = SpreadingText(cluster); !spreading.empty()) {
+  if (const std::string spreading = control::SpreadingText(cluster); !spreading.empty()) {
     out << "  Balance: " << spreading << "\n";
   }
   for (const control::NodePicture& node : cluster.nodes) {
     if (!node.slow) continue;
-    const SlowText slow = SlowInWords(node);
+    const control::SlowText slow = control::SlowInWords(node);
     out << "  " << Paint("Slow:", Colour::kWarning, colour) << " " << slow.what << ": "
         << slow.figure << ".\n";
   }

@@ -8,6 +8,7 @@ namespace hexad::control {
 
 inline constexpr char kCompute[] = "compute";
 inline constexpr char kBench[] = "bench";
+inline constexpr char kRunner[] = "job:runner";  // no volume or node can have this name
 
 using ProcessNames = std::vector<std::string>;
 

@@ -8,7 +8,7 @@
 #include "cli/console/json_values.h"
 #include "cli/console/volumes/service_rows.h"
 #include "cli/doctor.h"
-#include "cli/repair_text.h"
+#include "control/status/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/link_plan.h"
 
@@ -103,7 +103,7 @@ Json RepairedJson(const ClusterStatus& cluster, const VolumePicture* volume) {
 
 // Of the whole cluster: a disk is filled with all volumes.
 Json RepairJson(const ClusterStatus& cluster) {
-  std::string text = cli::RepairText(cluster);
+  std::string text = control::RepairText(cluster);
   cli::Findings findings;
   cli::CheckHealth(cluster, findings);
   constexpr size_t kShown = 2;  // the page has room for a few lines
@@ -120,7 +120,7 @@ Json RepairJson(const ClusterStatus& cluster) {
 
 Json SlowJson(const control::NodePicture& node) {
   if (!node.slow) return nullptr;
-  const cli::SlowText slow = cli::SlowInWords(node);
+  const control::SlowText slow = control::SlowInWords(node);
   return {{"what", slow.part}, {"text", slow.what + ": " + slow.figure}};
 }
 

@@ -1,25 +1,15 @@
-// Backups and mirrors in `status`, `doctor` and the console.
+// Backups and mirrors in `hexad status`.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
 #include <ostream>
-#include <string>
-#include <vector>
 
 #include "control/status/picture.h"
 
 namespace hexad::cli {
 
-struct JobText {
-  // A report's phase; or "stalled", "down" (no current report) or "damaged" (the spec).
-  std::string state = {};
-  std::string summary =
-      {};  // "Backup of pg: 0.6 s behind, back to TIME, no gaps, verified 3 h ago"
-  std::vector<process::Problem> problems = {};  // empty if it is healthy
-  std::vector<process::Problem> notes = {};
-};
-// Of `jobs` it uses only the time and the runner.
-JobText DescribeJob(const control::JobStatus& job, const control::JobsPicture& jobs);
+// Fills `copy_commands`, which depend on this machine's files.
+void AddCopyCommands(control::JobsPicture& jobs);
 
 void PrintJobs(const control::JobsPicture& jobs, bool colour, std::ostream& out);
 // null if they could not be read.

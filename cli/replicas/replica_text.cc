@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "cli/format.h"
-#include "cli/repair_text.h"
 #include "cli/table.h"
 
 namespace hexad::cli {

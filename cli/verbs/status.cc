@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/faults/fault_timer.h"
 #include "cli/interrupt.h"
+#include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/status/users.h"
 #include "cli/status_view.h"
@@ -39,6 +40,7 @@ void ShowOnce(const Session& session, launcher::Launcher& launcher) {
   control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   FindOldest(launcher, cluster);
   FindRoles(launcher, cluster);
+  AddCopyCommands(cluster.jobs);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
     AddUsersJson(launcher.dir().folder(), status);

@@ -299,6 +299,8 @@ struct JobsPicture {
   std::string error = {};                   // why they could not be read
   std::optional<ProcessState> runner = {};  // of a local cluster
   int runner_pid = 0;
+  // By job: how this machine gives its files to the host that reports it.
+  std::map<std::string, std::string> copy_commands = {};
 };
 
 struct ClusterStatus {

@@ -3,10 +3,12 @@
 
 #include <string>
 
+#include "control/processes.h"
+
 namespace hexad::launcher {
 
-// No volume or node can have this name. Commands also take the alias, unless one of those has it.
-inline constexpr char kRunner[] = "job:runner";
+// Commands also take the alias, unless a volume or node has that name.
+using control::kRunner;
 inline constexpr char kRunnerAlias[] = "runner";
 
 // The process that listens for servers with an endpoint (launcher/servers/endpoint/endpoint_process.h).

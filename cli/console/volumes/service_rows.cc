@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/console/json_values.h"
 #include "cli/format.h"
-#include "cli/jobs/job_text.h"
 #include "cli/replicas/replica_text.h"
+#include "control/status/job_health.h"
 #include "launcher/server_files.h"
 
 namespace hexad::console {
@@ -68,7 +68,7 @@ ServiceRow ReplicaRow(const control::ReplicaStatus& replica) {
 }
 
 ServiceRow JobRow(const control::JobStatus& job, const control::JobsPicture& jobs) {
-  cli::JobText text = cli::DescribeJob(job, jobs);
+  control::JobHealth text = control::DescribeJob(job, jobs);
   // The row has the kind and the volume, with which the summary begins.
   const size_t colon = text.summary.find(": ");
   const bool has_url = job.id.kind == control::JobKind::kBackup && job.spec.ok();

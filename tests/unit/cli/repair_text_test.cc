@@ -1,5 +1,5 @@
 // What status, doctor and the console say of a repair and of slow nodes, from pictures made by hand.
-#include "cli/repair_text.h"
+#include "control/status/repair_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "control/status/space_holders.h"
 #include "control/status/space_usage.h"
 
 namespace hexad::cli {

@@ -9,6 +9,7 @@
 #include "cli/jobs/job_text.h"
 #include "control/jobs/job_claim.h"
 #include "control/jobs/job_codec.h"
+#include "control/status/job_health.h"
 #include "launcher/jobs/host_files.h"
 
 namespace hexad::control {
@@ -134,7 +135,7 @@ TEST(JobCodec, HostileValuesAreRefusedOrCanBeShown) {
   const auto show = [&accepted](const JobStatus& job) {
     ++accepted;
     const JobsPicture jobs{.all = {job}, .read_at = Ago(0)};
-    EXPECT_EQ(cli::DescribeJob(job, jobs).summary.find('\x1b'), std::string::npos);
+    EXPECT_EQ(DescribeJob(job, jobs).summary.find('\x1b'), std::string::npos);
     EXPECT_EQ(cli::JobsJson(jobs).size(), 1U);
   };
   for (const JobSpec& spec : {Backup(), Mirror()}) {
@@ -228,27 +229,27 @@ TEST(JobReports, KeepTheLastVerificationWithinASeries) {
 
 // --- texts
 
-cli::JobText Describe(const JobSpec& spec, const std::optional<JobReport>& report,
-                      std::optional<ProcessState> runner = ProcessState::kUp) {
-  return cli::DescribeJob({spec.id(), spec, report}, {.read_at = Ago(0), .runner = runner});
+JobHealth Describe(const JobSpec& spec, const std::optional<JobReport>& report,
+                   std::optional<ProcessState> runner = ProcessState::kUp) {
+  return DescribeJob({spec.id(), spec, report}, {.read_at = Ago(0), .runner = runner});
 }
 
-TEST(JobText, AHealthyBackup) {
-  const cli::JobText text = Describe(Backup(), Healthy());
+TEST(JobHealth, AHealthyBackup) {
+  const JobHealth text = Describe(Backup(), Healthy());
   EXPECT_EQ(text.summary,
             "Backup of pg: 0.6 s behind, back to 2027-01-14T08:00:00Z, no gaps, verified 3 h ago");
   EXPECT_THAT(text.problems, IsEmpty());
   EXPECT_THAT(text.notes, IsEmpty());
 }
 
-TEST(JobText, NoStaleReportIsHealthy) {
+TEST(JobHealth, NoStaleReportIsHealthy) {
   JobReport old = Healthy();
   old.reported_at = Ago(16);
   JobReport future = Healthy();
   future.reported_at = Ago(-16);
   JobReport outdated = Healthy();
   outdated.revision = 6;
-  for (const cli::JobText& text :
+  for (const JobHealth& text :
        {Describe(Backup(), old), Describe(Backup(), future), Describe(Backup(), outdated),
         Describe(Backup(), std::nullopt), Describe(Backup(), Healthy(), ProcessState::kDown),
         Describe(Backup(), Healthy(), ProcessState::kPaused),
@@ -258,11 +259,11 @@ TEST(JobText, NoStaleReportIsHealthy) {
   }
 }
 
-TEST(JobText, ALaggingBackupSaysWhenAGapBegins) {
+TEST(JobHealth, ALaggingBackupSaysWhenAGapBegins) {
   JobReport report = Healthy();
   report.current_at = Ago(600);
   report.waiting_for = "a read quorum";
-  cli::JobText text = Describe(Backup(), report);
+  JobHealth text = Describe(Backup(), report);
   EXPECT_EQ(text.state, "stalled");
   EXPECT_THAT(text.problems.at(0).why,
               testing::ContainsRegex("a read quorum.*gap begins in 50 min"));
@@ -278,17 +279,17 @@ TEST(JobText, ALaggingBackupSaysWhenAGapBegins) {
   EXPECT_THAT(text.problems.at(0).why, testing::ContainsRegex("is full.*gap begins there"));
 }
 
-TEST(JobText, DamageIsAProblemAndAGapIsANote) {
+TEST(JobHealth, DamageIsAProblemAndAGapIsANote) {
   JobReport report = Healthy();
   report.backup.gaps = 2;
   report.backup.problem = "log/1 is damaged";
-  const cli::JobText text = Describe(Backup(), report);
+  const JobHealth text = Describe(Backup(), report);
   EXPECT_THAT(text.summary, HasSubstr("2 gaps, damage found 3 h ago"));
   EXPECT_THAT(text.problems.at(0).why, HasSubstr("log/1"));
   EXPECT_EQ(text.notes.at(0).what, "the backup of pg has 2 gaps");
 }
 
-TEST(JobText, MirrorsShowTheirRoleAndTerm) {
+TEST(JobHealth, MirrorsShowTheirRoleAndTerm) {
   JobReport report = Healthy("h2");
   report.mirror = {.role = VolumeRole::kMirror, .term = 3, .source = "east"};
   EXPECT_EQ(Describe(Mirror(), report).summary,

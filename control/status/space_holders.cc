@@ -1,0 +1,91 @@
+#include "control/status/space_holders.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "process/messages/explain.h"
+
+namespace hexad::control {
+namespace {
+
+std::set<std::string> LaggingNodes(const VolumePicture& volume) {
+  std::set<std::string> nodes;
+  for (const PgPicture& pg : volume.pgs) {
+    for (const SegmentPicture& segment : pg.segments) {
+      if (segment.health != CopyState::kHealthy) nodes.insert(segment.node);
+    }
+  }
+  return nodes;
+}
+
+std::string RemedyForLog(const VolumePicture& volume) {
+  if (LaggingNodes(volume).empty()) return "wait: nodes delete coalesced log while space is low";
+  return absl::StrCat("bring these nodes back. If ", process::Command({"upgrade"}),
+                      " shows a level below 3, all log is kept for them until ",
+                      process::Command({"upgrade", "--finish"}));
+}
+
+std::vector<SpaceHolder> HoldersOf(const VolumePicture& volume, const SpaceUsage& usage,
+                                   const ClusterStatus& cluster) {
+  const std::string of = " of " + volume.name;
+  SpaceHolder for_clones{
+      usage.clone_bytes,
+      absl::StrCat("old pages", of, " for clones", HolderList(ClonesOf(usage, cluster))),
+      "drop the clones that you no longer need: " + process::Command({"volume", "drop", "CLONE"})};
+  if (usage.dropped) return {std::move(for_clones)};
+  const std::string shorten =
+      process::Command({"volume", "retain", volume.name, "--retention", "1s"}) +
+      ", which deletes its history";
+  return {{usage.live_bytes, "data" + of, "enlarge the disks; or delete data, then " + shorten},
+          {usage.history_bytes, "history" + of, shorten},
+          {usage.held_bytes, absl::StrCat("expired history", of, HolderList(volume.held_by)),
+           "close these readers, and let running replacements end"},
+          {usage.log_bytes, absl::StrCat("log", of, HolderList(LogHolders(volume, cluster))),
+           RemedyForLog(volume)},
+          std::move(for_clones)};
+}
+
+}  // namespace
+
+std::string HolderList(const std::set<std::string>& holders) {
+  constexpr size_t kMaxNamed = 3;
+  if (holders.empty()) return "";
+  if (holders.size() <= kMaxNamed) return absl::StrCat(" (", absl::StrJoin(holders, ", "), ")");
+  return absl::StrCat(" (", *holders.begin(), " and ", holders.size() - 1, " more)");
+}
+
+std::set<std::string> LogHolders(const VolumePicture& volume, const ClusterStatus& cluster) {
+  std::set<std::string> holders = LaggingNodes(volume);
+  for (const JobStatus& job : cluster.jobs.all) {
+    if (job.spec.ok() && job.spec->replication() == nullptr && job.id.volume == volume.name)
+      holders.insert(NameOf(job.id.kind));
+  }
+  return holders;
+}
+
+std::set<std::string> ClonesOf(const SpaceUsage& usage, const ClusterStatus& cluster) {
+  std::set<std::string> clones;
+  for (const VolumePicture& other : cluster.volumes) {
+    if (usage.clones.contains(other.timeline)) clones.insert(other.name);
+  }
+  return clones;
+}
+
+std::optional<SpaceHolder> LargestSpaceHolder(const ClusterStatus& cluster) {
+  const VolumePicture dropped{.name = "a dropped volume"};
+  std::optional<SpaceHolder> largest;
+  for (const auto& [timeline, usage] : cluster.usage) {
+    const auto volume = std::ranges::find(cluster.volumes, timeline, &VolumePicture::timeline);
+    const bool is_named = volume != cluster.volumes.end();
+    if (!is_named && !usage.dropped) continue;
+    for (SpaceHolder& holder : HoldersOf(is_named ? *volume : dropped, usage, cluster)) {
+      if (holder.bytes > (largest.has_value() ? largest->bytes : 0)) largest = std::move(holder);
+    }
+  }
+  return largest;
+}
+
+}  // namespace hexad::control
