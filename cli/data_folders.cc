@@ -47,25 +47,6 @@ std::string WhyRefused(const launcher::Launcher& launcher, const std::string& no
   return reason.ok ? reason.text : "";
 }
 
-ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
-                              const control::ClusterStatus& cluster, Findings& findings) {
-  ProcessNames refused;
-  for (const control::NodePicture& node : cluster.nodes) {
-    if (node.state != control::NodeState::kDown) continue;
-    const std::string reason = WhyRefused(launcher, node.id);
-    if (reason.empty()) continue;
-    refused.push_back(node.id);
-    findings.push_back(
-        {Severity::kProblem, node.id + " refuses to start on unverified data",
-         absl::StrCat("it stopped after a failed write (", reason,
-                      "), and its data has not been verified since"),
-         absl::StrCat(process::Command({"doctor", "--accept", node.id}),
-                      " (verifies the data and, if it is intact, allows the node to start), or ",
-                      process::Command({"wipe", node.id}), " (rebuilds it from its peers)")});
-  }
-  return refused;
-}
-
 absl::Status AcceptDataFolders(const Session& session, const launcher::Launcher& launcher,
                                const std::vector<std::string>& targets) {
   ASSIGN_OR_RETURN(const auto nodes, NodesOf(launcher, targets));

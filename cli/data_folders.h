@@ -7,17 +7,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/doctor.h"
 #include "cli/session.h"
+#include "launcher/launcher.h"
 
 namespace hexad::cli {
 
 // The failed write after which the node's store stopped; empty if the folder is not refused.
 std::string WhyRefused(const launcher::Launcher& launcher, const std::string& node);
-
-// Adds a finding for each node that is down and refuses its folder. Returns these nodes.
-launcher::ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
-                                        const control::ClusterStatus& cluster, Findings& findings);
 
 // Reads the folders of these nodes to their end ("all": of those that refuse theirs), and gives back
 // those that are whole. Fails if one is not.

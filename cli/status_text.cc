@@ -3,7 +3,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/doctor.h"
 #include "cli/format.h"
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
@@ -13,6 +12,7 @@
 #include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "cli/target.h"
+#include "control/status/problems.h"
 #include "control/status/repair_text.h"
 #include "launcher/faults.h"
 #include "process/messages/explain.h"
@@ -208,13 +208,13 @@ void PrintRepairs(const control::ClusterStatus& cluster, bool colour, std::ostre
   }
 }
 
-void PrintHealth(const Findings& findings, bool colour, std::ostream& out) {
+void PrintHealth(const control::Problems& problems, bool colour, std::ostream& out) {
   constexpr size_t kShown = 12;
-  for (size_t i = 0; i < std::min(findings.size(), kShown); ++i) {
-    out << "  " << Paint("Health:", Colour::kWarning, colour) << " " << findings[i].what
-        << ".  Next: " << findings[i].next << "\n";
+  for (size_t i = 0; i < std::min(problems.size(), kShown); ++i) {
+    out << "  " << Paint("Health:", Colour::kWarning, colour) << " " << problems[i].what
+        << ".  Next: " << problems[i].next << "\n";
   }
-  if (findings.size() > kShown) out << "  and " << findings.size() - kShown << " more\n";
+  if (problems.size() > kShown) out << "  and " << problems.size() - kShown << " more\n";
 }
 
 void PrintVolume(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
@@ -277,7 +277,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
   if (lines.size() > kShown) out << "           and " << lines.size() - kShown << " more\n";
 }
 
-std::string Suggestions(const control::ClusterStatus& cluster, const Findings& health) {
+std::string Suggestions(const control::ClusterStatus& cluster) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
     lines.push_back(process::Command(words));
@@ -287,19 +287,7 @@ std::string Suggestions(const control::ClusterStatus& cluster, const Findings& h
   });
   const auto paused =
       std::ranges::find(cluster.nodes, NodeState::kPaused, &control::NodePicture::state);
-  const bool healthy = std::ranges::all_of(cluster.nodes,
-                                           [](const control::NodePicture& node) {
-                                             return node.state == NodeState::kUp &&
-                                                    !node.disk_full && !node.filling && !node.slow;
-                                           }) &&
-                       cluster.waits.empty() && health.empty() &&
-                       std::ranges::all_of(cluster.volumes,
-                                           [&](const control::VolumePicture& volume) {
-                                             return control::TakesWrites(volume, cluster) &&
-                                                    volume.server_status.problems.empty() &&
-                                                    ReplicaProblems(volume).empty();
-                                           }) &&
-                       cluster.compute == launcher::ProcessState::kUp;
+  const bool healthy = control::IsHealthy(cluster);
   if (!cluster.faults.none()) suggest({"heal"});
   if (!healthy) suggest({"doctor"});
   if (paused != cluster.nodes.end()) suggest({"resume", paused->id});
@@ -406,30 +394,25 @@ void PrintStatus(const control::ClusterStatus& cluster, const StatusText& how,
          << Count(azs.size(), "AZ") << "   hexad " << proto::VersionText() << "\n";
   PrintNodes(cluster, how.colour, screen);
   std::ostringstream out;
-  Findings health;
-  CheckHealth(cluster, health);
-  PrintHealth(health, how.colour, out);
+  PrintHealth(control::FindProblems(cluster, control::Topic::kStorage), how.colour, out);
   PrintRepairs(cluster, how.colour, out);
   PrintComputes(cluster, how.colour, out);
   for (const control::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
-    for (const process::Problem& problem : volume.server_status.problems) {
-      out << "  " << Paint("Server:", Colour::kWarning, how.colour) << " " << problem.what
-          << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next
-          << "\n";
-    }
     PrintReplicas(volume, how.colour, out);
   }
-  for (const process::Problem& problem : cluster.dynamodb_problems) {
-    out << Paint(problem.what, Colour::kWarning, how.colour) << ": " << problem.why
-        << ".  Next: " << problem.next << "\n";
+  PrintJobs(cluster.jobs, out);
+  for (const process::Problem& problem :
+       control::FindProblems(cluster, control::Topic::kServices)) {
+    if (problem.severity == process::Severity::kNote) continue;
+    out << Paint("Problem:", Colour::kWarning, how.colour) << " " << problem.what
+        << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next << "\n";
   }
-  PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);
   for (const std::string& timed : how.timed_faults) out << "Timer:     " << timed << "\n";
   for (const std::string& line : how.users) out << "Users:     " << line << "\n";
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
-  if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << "\n";
+  if (how.suggestions) out << "Try:  " << Suggestions(cluster) << "\n";
   screen << BreakBetweenFields(out.str(), kColumns) << std::flush;
 }
 

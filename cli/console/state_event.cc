@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/console/json_values.h"
 #include "cli/console/volumes/service_rows.h"
-#include "cli/doctor.h"
+#include "control/status/problems.h"
 #include "control/status/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/link_plan.h"
@@ -104,11 +104,10 @@ Json RepairedJson(const ClusterStatus& cluster, const VolumePicture* volume) {
 // Of the whole cluster: a disk is filled with all volumes.
 Json RepairJson(const ClusterStatus& cluster) {
   std::string text = control::RepairText(cluster);
-  cli::Findings findings;
-  cli::CheckHealth(cluster, findings);
+  const control::Problems problems = control::FindProblems(cluster, control::Topic::kStorage);
   constexpr size_t kShown = 2;  // the page has room for a few lines
-  for (size_t i = 0; i < std::min(findings.size(), kShown); ++i) {
-    absl::StrAppend(&text, text.empty() ? "" : " ", findings[i].what, ".");
+  for (size_t i = 0; i < std::min(problems.size(), kShown); ++i) {
+    absl::StrAppend(&text, text.empty() ? "" : " ", problems[i].what, ".");
   }
   if (text.empty()) return nullptr;
   std::optional<int> lowest;

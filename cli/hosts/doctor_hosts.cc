@@ -7,7 +7,6 @@
 #include <set>
 #include <string>
 #include <thread>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -38,60 +37,34 @@ std::string RenewBundles() {
   return Command({"init"}) + ", then hexad join on each host with its new bundle";
 }
 
-Finding SkewFinding(const std::string& machine, int64_t skew_us, Severity severity) {
+process::Problem SkewProblem(const std::string& machine, int64_t skew_us,
+                             process::Severity severity) {
   return {
-      severity,
       absl::StrCat("the clock of ", machine, " is ",
                    Seconds(static_cast<double>(std::abs(skew_us)) / 1e6),
                    skew_us > 0 ? " ahead of" : " behind", " the median of the nodes' clocks"),
-      severity == Severity::kProblem
+      severity == process::Severity::kProblem
           ? "a server there gives its commits wrong times, so a backtrack to a time misses"
           : "relative times such as -10s use the nodes' clocks, but a timestamp from here is off",
-      "synchronize it, for example: timedatectl set-ntp true"};
+      "synchronize it, for example: timedatectl set-ntp true", severity};
 }
 
-void CheckHostedNode(const control::NodePicture& node, Findings& findings) {
-  if (node.state == control::NodeState::kUp && node.disk_full) {
-    findings.push_back({Severity::kProblem,
-                        node.id + " cannot write: its disk is full or rejects writes",
-                        "it serves reads, and resumes once a quarter of its reserve is free",
-                        "free space or fix the disk; " + Command({"logs", node.id})});
-  }
-  if (node.state != control::NodeState::kAmnesiac || node.rollback) return;
-  if (node.other_cluster == 0) {
-    findings.push_back({Severity::kProblem, node.id + " is empty and has not joined the cluster",
-                        "it does not count toward any quorum", Command({"up"})});
-  } else {
-    findings.push_back({Severity::kProblem, node.id + "'s disk belongs to another cluster",
-                        "it does not count toward any quorum",
-                        "move its data away if you need it, then " + Command({"wipe", node.id})});
-  }
-}
-
-void CheckHostedProcesses(const launcher::Launcher& launcher, const control::ClusterStatus& cluster,
-                          Findings& findings) {
-  const bool formed = launcher.record().forming == launcher::Forming::kFormed;
-  if (!formed)
-    findings.push_back({Severity::kProblem, "the cluster is not formed", "", Command({"up"})});
+void DiagnoseSilentProcesses(const launcher::Launcher& launcher, control::ClusterStatus& cluster) {
   launcher::ProcessNames silent;
   for (const control::NodePicture& node : cluster.nodes) {
     if (node.state == control::NodeState::kSilent) silent.push_back(node.id);
-    CheckHostedNode(node, findings);
   }
   for (const control::ComputePicture& compute : cluster.computes) {
-    // A compute exits until the cluster is formed.
-    if (formed && compute.role == "silent") silent.push_back(compute.record.id);
+    if (cluster.formed && compute.role == "silent") silent.push_back(compute.record.id);
   }
-  for (process::Problem& story : launcher::ExplainUnreachable(launcher, silent)) {
-    findings.push_back(
-        {Severity::kProblem, std::move(story.what), std::move(story.why), std::move(story.next)});
-  }
+  const control::Problems causes = launcher::ExplainUnreachable(launcher, silent);
+  for (size_t i = 0; i < silent.size(); ++i) cluster.diagnoses[silent[i]] = causes[i];
 }
 
 }  // namespace
 
 void CheckClocks(const ClusterRecord& record, const std::vector<NodeProbe>& probes,
-                 Findings& findings) {
+                 control::Problems& problems) {
   // Each offset is an interval. Only a skew that no delay explains is reported.
   std::vector<int64_t> upper_bounds;
   for (const NodeProbe& probe : probes) {
@@ -108,13 +81,15 @@ void CheckClocks(const ClusterRecord& record, const std::vector<NodeProbe>& prob
     const auto offset = probes[i].offset_us;
     if (!offset || !is_skewed(*offset, *offset + probes[i].round_trip_us)) continue;
     if (!reported.insert(HostNameOf(record, i)).second) continue;
-    findings.push_back(SkewFinding(HostNameOf(record, i), *offset - *low, Severity::kProblem));
+    problems.push_back(
+        SkewProblem(HostNameOf(record, i), *offset - *low, process::Severity::kProblem));
   }
-  if (is_skewed(0, 0)) findings.push_back(SkewFinding("this machine", -*low, Severity::kNote));
+  if (is_skewed(0, 0))
+    problems.push_back(SkewProblem("this machine", -*low, process::Severity::kNote));
 }
 
 void CheckClusterFiles(const ClusterRecord& record, const std::vector<NodeProbe>& probes,
-                       Findings& findings) {
+                       control::Problems& problems) {
   const uint64_t own = topology::HashOfNodes(record.Topology());
   std::set<std::string> stale;
   for (size_t i = 0; i < probes.size(); ++i) {
@@ -122,15 +97,14 @@ void CheckClusterFiles(const ClusterRecord& record, const std::vector<NodeProbe>
     if (said.ok() && said->cluster_file_hash() != own) stale.insert(HostNameOf(record, i));
   }
   if (stale.empty()) return;
-  findings.push_back(
-      {Severity::kProblem,
-       "the cluster file is stale or unreadable on " + absl::StrJoin(stale, ", "),
+  problems.push_back(
+      {"the cluster file is stale or unreadable on " + absl::StrJoin(stale, ", "),
        "it differs from this directory's, so processes there may not find every node",
        RenewBundles()});
 }
 
 void CheckCertificates(const ClusterRecord& record, const std::vector<NodeProbe>& probes,
-                       int64_t own_expires_s, Findings& findings) {
+                       int64_t own_expires_s, control::Problems& problems) {
   const int64_t soon = std::time(nullptr) + kRenewWithinS;
   int64_t first = soon;
   std::set<std::string> holders;
@@ -145,14 +119,13 @@ void CheckCertificates(const ClusterRecord& record, const std::vector<NodeProbe>
     if (said.ok()) check(HostNameOf(record, i), said->certificate_expires_s());
   }
   if (holders.empty()) return;
-  findings.push_back(
-      {Severity::kProblem,
-       absl::StrCat("the certificates of ", absl::StrJoin(holders, ", "), " expire within 30 days"),
+  problems.push_back(
+      {absl::StrCat("the certificates of ", absl::StrJoin(holders, ", "), " expire within 30 days"),
        absl::StrCat("from ", proto::tls::FormatUnixSeconds(first), " on, new connections fail"),
        RenewBundles()});
 }
 
-Findings ExamineHosts(launcher::Launcher& launcher) {
+control::Problems ExamineHosts(launcher::Launcher& launcher) {
   // One look cannot tell a wake or a pause from a failure.
   const auto may_be_waking = [](const control::VolumePicture& volume) {
     const control::ServerStatus& server = volume.server_status;
@@ -168,19 +141,17 @@ Findings ExamineHosts(launcher::Launcher& launcher) {
   const control::Cluster handle = launcher.cluster();
   const std::vector<NodeProbe> probes = control::ProbeNodes(handle, kProbeNodesTimeout);
   const proto::tls::Credentials* own = handle.credentials().value_or(nullptr);
-  Findings findings;
-  CheckHostedProcesses(launcher, cluster, findings);
-  CheckClocks(launcher.record(), probes, findings);
-  CheckDirectoryIsCurrent(launcher.record(), cluster, findings);
-  CheckClusterFiles(launcher.record(), probes, findings);
+  DiagnoseSilentProcesses(launcher, cluster);
+  control::Problems problems = control::FindProblems(cluster);
+  CheckClocks(launcher.record(), probes, problems);
+  CheckDirectoryIsCurrent(launcher.record(), cluster, problems);
+  CheckClusterFiles(launcher.record(), probes, problems);
   CheckCertificates(launcher.record(), probes, own == nullptr ? 0 : own->identity().expires_s,
-                    findings);
-  CheckServerPorts(cluster, findings);
-  AddServerFindings(cluster, findings);
-  CheckRunnersHaveFiles(cluster, findings);
-  CheckStrays(launcher, findings);
-  CheckStorage(cluster, findings);
-  return findings;
+                    problems);
+  CheckServerPorts(cluster, problems);
+  CheckRunnersHaveFiles(cluster, problems);
+  CheckStrays(launcher, problems);
+  return problems;
 }
 
 }  // namespace hexad::cli

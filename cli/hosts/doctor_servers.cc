@@ -34,12 +34,11 @@ std::string WhyPortIsSilent(const control::SupervisorPicture& host, int port) {
   return std::generic_category().message(error);
 }
 
-std::optional<Finding> CheckServerPort(const std::string& volume,
-                                       const control::SupervisorPicture& host, int port) {
+std::optional<process::Problem> CheckServerPort(const std::string& volume,
+                                                const control::SupervisorPicture& host, int port) {
   const std::string why = WhyPortIsSilent(host, port);
   if (why.empty()) return std::nullopt;
-  return Finding{
-      Severity::kProblem,
+  return process::Problem{
       absl::StrCat("this machine cannot reach ",
                    control::Candidate{.name = host.candidate}.Address(port),
                    host.active ? ", the server of volume " : ", a standby for volume ", volume),
@@ -50,8 +49,8 @@ std::optional<Finding> CheckServerPort(const std::string& volume,
 
 }  // namespace
 
-void CheckServerPorts(const control::ClusterStatus& cluster, Findings& findings) {
-  std::vector<std::future<std::optional<Finding>>> checks;
+void CheckServerPorts(const control::ClusterStatus& cluster, control::Problems& problems) {
+  std::vector<std::future<std::optional<process::Problem>>> checks;
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::ServerStatus& status = volume.server_status;
     const auto address = topology::ParseAddress(volume.server_address);
@@ -64,23 +63,11 @@ void CheckServerPorts(const control::ClusterStatus& cluster, Findings& findings)
     }
   }
   for (auto& check : checks) {
-    if (const std::optional<Finding> finding = check.get()) findings.push_back(*finding);
+    if (const std::optional<process::Problem> problem = check.get()) problems.push_back(*problem);
   }
 }
 
-void AddServerFindings(const control::ClusterStatus& cluster, Findings& findings) {
-  for (const control::VolumePicture& volume : cluster.volumes) {
-    const auto candidates = control::CandidatesOf(cluster.callers, volume.name);
-    const control::Candidate* active = control::ActiveCandidateOf(candidates, volume.epoch);
-    if (active == nullptr) continue;
-    for (const process::Problem& one : active->findings.problems)
-      findings.push_back({Severity::kProblem, one.what, one.why, one.next});
-    for (const process::Problem& one : active->findings.notes)
-      findings.push_back({Severity::kNote, one.what, one.why, one.next});
-  }
-}
-
-void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, Findings& findings) {
+void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, control::Problems& problems) {
   for (const control::JobStatus& job : cluster.jobs.all) {
     if (!job.spec.ok()) continue;
     std::vector<std::string> hosts;
@@ -92,21 +79,20 @@ void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, Findings& find
       }
     }
     if (hosts.empty()) continue;
-    findings.push_back(
-        {Severity::kProblem,
-         absl::StrCat("the ", job.id.text(), " cannot move to ", absl::StrJoin(hosts, ", ")),
+    problems.push_back(
+        {absl::StrCat("the ", job.id.text(), " cannot move to ", absl::StrJoin(hosts, ", ")),
          "its files or its archive's directory are missing there",
          absl::StrJoin(launcher::CopyCommands(*job.spec, hosts), " && ")});
   }
 }
 
 void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
-                             const control::ClusterStatus& cluster, Findings& findings) {
+                             const control::ClusterStatus& cluster, control::Problems& problems) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     for (const control::Candidate& host : control::CandidatesOf(cluster.callers, volume.name)) {
       if (!host.fitness || host.fitness->bundle <= record.deployment.serial) continue;
-      findings.push_back(
-          {Severity::kProblem, "this directory is an old copy",
+      problems.push_back(
+          {"this directory is an old copy",
            absl::StrCat("its newest bundle is ", record.deployment.serial, ", and ", host.name,
                         " has ", host.fitness->bundle),
            "use the newest copy, or see \"If the directory is lost\" in docs/guides/deploy.md"});

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
-#include "cli/table.h"
 #include "control/status/job_health.h"
 #include "launcher/jobs/host_files.h"
 
@@ -63,16 +62,9 @@ void AddCopyCommands(JobsPicture& jobs) {
   }
 }
 
-void PrintJobs(const JobsPicture& jobs, bool colour, std::ostream& out) {
+void PrintJobs(const JobsPicture& jobs, std::ostream& out) {
   if (!jobs.error.empty()) out << "Backups and mirrors cannot be listed: " << jobs.error << "\n";
-  for (const JobStatus& job : jobs.all) {
-    const JobHealth text = DescribeJob(job, jobs);
-    out << text.summary << "\n";
-    for (const process::Problem& problem : text.problems) {
-      out << "  " << Paint("Problem:", Colour::kWarning, colour) << " " << problem.what << ": "
-          << problem.why << ".  Next: " << problem.next << "\n";
-    }
-  }
+  for (const JobStatus& job : jobs.all) out << DescribeJob(job, jobs).summary << "\n";
 }
 
 Json JobsJson(const JobsPicture& jobs) {

@@ -11,7 +11,7 @@ namespace hexad::cli {
 // Fills `copy_commands`, which depend on this machine's files.
 void AddCopyCommands(control::JobsPicture& jobs);
 
-void PrintJobs(const control::JobsPicture& jobs, bool colour, std::ostream& out);
+void PrintJobs(const control::JobsPicture& jobs, std::ostream& out);
 // null if they could not be read.
 nlohmann::ordered_json JobsJson(const control::JobsPicture& jobs);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -50,14 +51,6 @@ std::string EndpointSummary(const control::VolumePicture& volume) {
 
 }  // namespace
 
-std::vector<process::Problem> ReplicaProblems(const control::VolumePicture& volume) {
-  std::vector<process::Problem> problems;
-  for (const control::ReplicaStatus& replica : volume.replicas) {
-    if (!replica.problem.what.empty()) problems.push_back(replica.problem);
-  }
-  return problems;
-}
-
 std::string ReplicaSummary(const control::VolumePicture& volume) {
   constexpr size_t kMaxNamed = 3;
   size_t serving = 0;
@@ -98,10 +91,6 @@ void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostre
                   replica.local_bytes ? Bytes(*replica.local_bytes) : "-"});
   }
   table.Print(out, colour);
-  for (const process::Problem& problem : ReplicaProblems(volume)) {
-    out << "  " << Paint("Replica:", Colour::kWarning, colour) << " " << problem.what
-        << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next << "\n";
-  }
 }
 
 nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {

@@ -1,16 +1,14 @@
-// Replicas and endpoints in `hexad status`, `hexad doctor` and the console.
+// Replicas and endpoints in `hexad status` and the console.
 #pragma once
 
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <string>
-#include <vector>
 
 #include "control/status/picture.h"
 
 namespace hexad::cli {
 
-std::vector<process::Problem> ReplicaProblems(const control::VolumePicture& volume);
 // One sentence, such as "2 of 3 replicas serve reads, at most 4 ms behind; shop.3 is lagging."
 // Empty without replicas, and while they are all paused.
 std::string ReplicaSummary(const control::VolumePicture& volume);

@@ -20,14 +20,16 @@
 namespace hexad::cli {
 namespace {
 
-void PrintFindings(const Findings& findings, bool colour) {
-  for (const Finding& finding : findings) {
-    const Colour paint = finding.severity == Severity::kProblem ? Colour::kBad : Colour::kWarning;
-    std::cout << Paint(NameOf(finding.severity), paint, colour) << ": " << finding.what << "\n";
-    if (!finding.why.empty()) std::cout << "  why:  " << finding.why << "\n";
-    if (!finding.next.empty()) std::cout << "  next: " << finding.next << "\n";
+void PrintProblems(const control::Problems& problems, bool colour) {
+  for (const process::Problem& problem : problems) {
+    const Colour paint =
+        problem.severity == process::Severity::kProblem ? Colour::kBad : Colour::kWarning;
+    std::cout << Paint(control::NameOf(problem.severity), paint, colour) << ": " << problem.what
+              << "\n";
+    if (!problem.why.empty()) std::cout << "  why:  " << problem.why << "\n";
+    if (!problem.next.empty()) std::cout << "  next: " << problem.next << "\n";
   }
-  if (!findings.empty()) return;
+  if (!problems.empty()) return;
   std::cout << "no problems found\n"
             << "stored pages were not read: nodes scrub them periodically. To check them now: "
             << process::Command({"verify", "VOLUME"}) << "\n";
@@ -44,30 +46,26 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
          "systemctl start hexad-node@NODE"});
   }
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
-  Findings findings = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
+  control::Problems problems = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
   const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
-  for (const process::Problem& problem : servers.problems) {
-    findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
-  }
-  for (const process::Problem& note : servers.notes) {
-    findings.push_back({Severity::kNote, note.what, note.why, note.next});
-  }
+  control::AppendProblems(problems, servers.problems, servers.notes);
   if (session.json) {
     nlohmann::ordered_json list = nlohmann::ordered_json::array();
-    for (const Finding& finding : findings) {
-      list.push_back({{"severity", NameOf(finding.severity)},
-                      {"what", finding.what},
-                      {"why", finding.why},
-                      {"next", finding.next}});
+    for (const process::Problem& problem : problems) {
+      list.push_back({{"severity", control::NameOf(problem.severity)},
+                      {"what", problem.what},
+                      {"why", problem.why},
+                      {"next", problem.next}});
     }
     session.Print({{"findings", list}});
   } else {
-    PrintFindings(findings, session.colour);
+    PrintProblems(problems, session.colour);
   }
-  const auto problems = std::ranges::count(findings, Severity::kProblem, &Finding::severity);
-  if (problems == 0) return absl::OkStatus();
+  const auto count =
+      std::ranges::count(problems, process::Severity::kProblem, &process::Problem::severity);
+  if (count == 0) return absl::OkStatus();
   return process::Failed(absl::StatusCode::kFailedPrecondition,
-                         {Count(static_cast<uint64_t>(problems), "problem") + " found", "", ""});
+                         {Count(static_cast<uint64_t>(count), "problem") + " found", "", ""});
 }
 
 }  // namespace

@@ -372,6 +372,8 @@ ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& option
   const ClusterSpec& spec = cluster.spec();
   ClusterStatus picture;
   picture.on_hosts = cluster.supervisor() == nullptr;
+  picture.formed = spec.formed;
+  picture.sql_volume = spec.sql_volume;
   for (const topology::TopologyNode& node : spec.topology.nodes) {
     picture.nodes.push_back(UnaskedNode(cluster, node));
   }

@@ -31,6 +31,8 @@
 
 namespace hexad::control {
 
+using Problems = std::vector<process::Problem>;
+
 enum class NodeState {
   kUp,
   kDown,
@@ -328,6 +330,11 @@ struct ClusterStatus {
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
   JobsPicture jobs = {};
   std::vector<process::Problem> dynamodb_problems = {};  // including those of its volumes
+  bool formed = true;
+  std::string sql_volume = {};  // the compute's default volume
+  // By process: why it does not work, if this machine has found that out from its log, its files or
+  // a probe. It replaces the problem that follows from the process's state alone.
+  std::map<std::string, process::Problem> diagnoses = {};
 
   std::vector<std::string> UpNodes() const;
 };

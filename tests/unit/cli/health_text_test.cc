@@ -6,9 +6,9 @@
 #include <sstream>
 
 #include "cli/console/state_event.h"
-#include "cli/doctor.h"
 #include "cli/status_view.h"
 #include "control/repair/repair_cost.h"
+#include "control/status/problems.h"
 #include "launcher/plan.h"
 #include "tests/unit/launcher/picture_health.h"
 
@@ -48,12 +48,11 @@ class HealthTextTest : public testing::Test {
     cluster_.unhealthy = control::ListUnhealthyCopies(cluster_);
   }
   std::string Doctor() const {
-    Findings findings;
-    CheckHealth(cluster_, findings);
+    const auto problems = control::FindProblems(cluster_, control::Topic::kStorage);
     std::ostringstream out;
-    for (const Finding& finding : findings) {
-      out << NameOf(finding.severity) << ": " << finding.what << " | " << finding.why << " | "
-          << finding.next << "\n";
+    for (const process::Problem& problem : problems) {
+      out << control::NameOf(problem.severity) << ": " << problem.what << " | " << problem.why
+          << " | " << problem.next << "\n";
     }
     return out.str();
   }
@@ -169,7 +168,7 @@ TEST_F(HealthTextTest, FullSpaceAllowsOnlyDeletionsAndNamesTheReserve) {
   EXPECT_THAT(Doctor(), Not(HasSubstr("--use-reserve")));
 }
 
-TEST_F(HealthTextTest, UncheckedServersAreAFindingOfTheirOwn) {
+TEST_F(HealthTextTest, UncheckedServersAreAProblemOfWaitTheirOwn) {
   cluster_.servers_error = "two voters respond";
   EXPECT_THAT(Doctor(), HasSubstr("database servers were not checked"));
   EXPECT_THAT(Doctor(), Not(HasSubstr("Repairs wait")));

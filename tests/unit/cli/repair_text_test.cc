@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "cli/console/state_event.h"
-#include "cli/doctor.h"
 #include "cli/status_view.h"
 #include "cli/verify/compare.h"
 #include "compute/host/ack_times.h"
+#include "control/status/problems.h"
 #include "control/status/slow_nodes.h"
 #include "quorum/sets/membership_change.h"
 #include "tests/unit/launcher/picture_health.h"
@@ -67,12 +67,11 @@ class RepairTextTest : public testing::Test {
     return out.str();
   }
   std::string Doctor() const {
-    Findings findings;
-    CheckRepairs(cluster_, findings);
+    const auto problems = control::FindProblems(cluster_, control::Topic::kRepairs);
     std::string text;
-    for (const Finding& finding : findings) {
-      text += NameOf(finding.severity) + (": " + finding.what) + " | " + finding.why + " | " +
-              finding.next + "\n";
+    for (const process::Problem& problem : problems) {
+      text += control::NameOf(problem.severity) + (": " + problem.what) + " | " + problem.why +
+              " | " + problem.next + "\n";
     }
     return text;
   }

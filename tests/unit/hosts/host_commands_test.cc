@@ -127,12 +127,12 @@ std::vector<NodeProbe> HealthyProbes() {
 }
 
 std::vector<std::string> Reported(const std::vector<NodeProbe>& probes, int64_t own_expires_s = 0) {
-  Findings findings;
-  CheckClocks(ThreeHostRecord(), probes, findings);
-  CheckClusterFiles(ThreeHostRecord(), probes, findings);
-  CheckCertificates(ThreeHostRecord(), probes, own_expires_s, findings);
+  control::Problems problems;
+  CheckClocks(ThreeHostRecord(), probes, problems);
+  CheckClusterFiles(ThreeHostRecord(), probes, problems);
+  CheckCertificates(ThreeHostRecord(), probes, own_expires_s, problems);
   std::vector<std::string> lines;
-  for (const Finding& finding : findings) lines.push_back(finding.what);
+  for (const process::Problem& problem : problems) lines.push_back(problem.what);
   return lines;
 }
 
