@@ -167,9 +167,9 @@ void FindRoles(const launcher::Launcher& launcher, control::ClusterStatus& clust
   for (control::VolumePicture& volume : cluster.volumes) {
     // An idle writer notices its demotion only after a moment.
     const control::JobId job{control::JobKind::kMirror, volume.name};
-    if (volume.mode == "read-write" &&
+    if (volume.mode == compute::VolumeMode::kReadWrite &&
         std::ranges::count(cluster.jobs.all, job, &control::JobStatus::id) == 0) {
-      volume.role = NameOf(quorum::VolumeRole::kPrimary);
+      volume.role = quorum::VolumeRole::kPrimary;
     } else if (control::SlackOf(volume, cluster).can_read) {
       unknown.push_back(&volume);
     }
@@ -181,7 +181,7 @@ void FindRoles(const launcher::Launcher& launcher, control::ClusterStatus& clust
     if (i >= kAlwaysInspected && std::chrono::steady_clock::now() >= deadline) return;
     const auto state = control::ReadReplication(**engine, unknown[i]->name);
     if (absl::IsUnavailable(state.status())) return;  // each further volume could take as long
-    if (state.ok()) unknown[i]->role = NameOf(state->role);
+    if (state.ok()) unknown[i]->role = state->role;
   }
 }
 

@@ -142,7 +142,7 @@ Json ToJson(const control::PgPicture& pg) {
         {{"node", segment.node},
          {"scl", segment.scl},
          {"lag_records", NumberOrNull(segment.lag_records)},
-         {"state", segment.state},
+         {"state", control::NameOf(segment.state)},
          {"health", control::NameOf(segment.health)},
          {"last_ack_us", segment.last_ack_us == 0 ? Json(nullptr) : Json(segment.last_ack_us)},
          {"refill", ToJson(segment.refill)}});
@@ -223,7 +223,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterStatus& 
       {"leases", leases},
       {"sql", TextOrNull(volume.sql)},
       {"dynamodb", volume.tables ? TablesJson(*volume.tables) : Json(nullptr)},
-      {"role", TextOrNull(volume.role)},
+      {"role", volume.role ? Json(NameOf(*volume.role)) : Json(nullptr)},
       {"writer", TextOrNull(volume.writer)},
       {"writer_pid", volume.writer_pid == 0 ? Json(nullptr) : Json(volume.writer_pid)},
       {"writer_metrics", TextOrNull(volume.writer_metrics)},
@@ -302,7 +302,7 @@ Json StatusJson(const control::ClusterStatus& cluster) {
   for (const control::ComputePicture& compute : cluster.computes) {
     computes.push_back({{"id", compute.record.id},
                         {"az", compute.record.az},
-                        {"role", compute.role},
+                        {"role", NameOf(compute.state)},
                         {"pid", compute.pid == 0 ? Json(nullptr) : Json(compute.pid)},
                         {"sql", TextOrNull(compute.record.sql)}});
   }

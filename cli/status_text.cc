@@ -140,7 +140,7 @@ std::string ServerStandbys(const control::ServerStatus& status) {
 }
 
 std::string WriterOf(const control::VolumePicture& volume) {
-  if (!volume.role.empty() && volume.role != "primary") return volume.role + ", takes no writes";
+  if (!volume.may_be_primary()) return absl::StrCat(NameOf(*volume.role), ", takes no writes");
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
     if (status.state == "down" && status.stopped) return volume.server + " is stopped";
@@ -160,10 +160,10 @@ std::string WriterOf(const control::VolumePicture& volume) {
     return absl::StrCat("mounted at ", volume.mounted_at, ", pid ", volume.writer_pid);
   }
   const std::string pid = volume.writer_pid == 0 ? "" : absl::StrCat(", pid ", volume.writer_pid);
-  if (volume.mode.empty() || volume.mode == "read-write") {
+  if (volume.may_be_writable()) {
     return absl::StrCat("writer ", volume.writer, pid);
   }
-  return absl::StrCat(volume.writer, pid, ", ", volume.mode,
+  return absl::StrCat(volume.writer, pid, ", ", std::string(NameOf(*volume.mode)),
                       volume.reason.empty() ? "" : ": " + volume.reason);
 }
 
@@ -254,10 +254,9 @@ void PrintComputes(const control::ClusterStatus& cluster, bool colour, std::ostr
                {"PID", Align::kRight},
                {cluster.on_hosts ? "ADDRESS" : "SQL"}});
   for (const control::ComputePicture& compute : cluster.computes) {
-    const bool good = compute.role == "writer" || compute.role == "standby";
     table.AddRow({compute.record.id,
                   compute.record.az,
-                  {compute.role, good ? Colour::kGood : Colour::kBad},
+                  {NameOf(compute.state), compute.responds() ? Colour::kGood : Colour::kBad},
                   compute.pid == 0 ? std::string("-") : absl::StrCat(compute.pid),
                   cluster.on_hosts ? compute.record.address : compute.record.sql});
   }
@@ -295,8 +294,8 @@ std::string Suggestions(const control::ClusterStatus& cluster) {
   if (cluster.compute == launcher::ProcessState::kPaused) suggest({"resume", cluster.writer});
   for (const control::ComputePicture& compute : cluster.computes) {
     if (compute.record.id == cluster.writer) continue;
-    if (compute.role == "down") suggest({"restart", compute.record.id});
-    if (compute.role == "paused") suggest({"resume", compute.record.id});
+    if (compute.state == control::ComputeState::kDown) suggest({"restart", compute.record.id});
+    if (compute.state == control::ComputeState::kPaused) suggest({"resume", compute.record.id});
   }
   const bool compute_down = cluster.compute == launcher::ProcessState::kDown;
   if (compute_down) suggest({"up"});
@@ -354,9 +353,8 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
     v1::Commit oldest;
     oldest.set_lsn(volume.retained_from);
     oldest.set_time_us(volume.retained_time_us);
-    const bool is_read_only = !volume.role.empty() && volume.role != "primary";
-    out << (is_read_only ? "  Can be read back to " : "  Can backtrack to ") << CommitText(oldest)
-        << ".";
+    out << (volume.may_be_primary() ? "  Can backtrack to " : "  Can be read back to ")
+        << CommitText(oldest) << ".";
     if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
       const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
       const int64_t left_ms = volume.retention_window_ms - age_ms;

@@ -13,6 +13,14 @@
 
 namespace hexad::control {
 
+std::optional<compute::VolumeMode> ReportedMode(const v1::VolumeState& volume) {
+  using enum compute::VolumeMode;
+  for (const compute::VolumeMode mode : {kOpening, kReadWrite, kReadOnly, kFenced}) {
+    if (volume.mode() == compute::NameOf(mode)) return mode;
+  }
+  return std::nullopt;
+}
+
 AdminClient::AdminClient(Connections connections) : connections_(std::move(connections)) {
   for (const topology::TopologyNode& node : connections_.spec().topology.nodes) {
     // The requests name the cluster themselves: its id changes when it is formed or recovered.

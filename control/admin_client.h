@@ -6,10 +6,12 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/engine.h"
 #include "control/connections.h"
 #include "control/name_list.h"
 #include "process/wait.h"
@@ -18,6 +20,9 @@
 #include "quorum/base/types.h"
 
 namespace hexad::control {
+
+// Nothing if this program does not know the mode that a writer reports.
+std::optional<compute::VolumeMode> ReportedMode(const v1::VolumeState& volume);
 
 class AdminClient {
  public:

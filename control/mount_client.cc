@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 
+#include "control/admin_client.h"
 #include "proto/mount.grpc.pb.h"
 #include "proto/status.h"
 #include "topology/address.h"
@@ -64,7 +65,7 @@ const MountReport* WritingMount(const std::vector<MountReport>& mounts, const st
   for (const MountReport& mount : mounts) {
     if (!mount.description.ok()) continue;
     const v1::VolumeState& state = mount.description->volume();
-    if (state.name() != volume || state.mode() == "fenced") continue;
+    if (state.name() != volume || ReportedMode(state) == compute::VolumeMode::kFenced) continue;
     if (newest == nullptr || newest->description->volume().epoch_number() < state.epoch_number()) {
       newest = &mount;
     }

@@ -33,9 +33,10 @@ absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std:
     const auto& volumes = compute->volumes();
     const auto found = std::find_if(volumes.begin(), volumes.end(),
                                     [&](const auto& open) { return open.name() == volume; });
-    if (found != volumes.end() && found->mode() == "read-write") return *found;
+    if (found != volumes.end() && ReportedMode(*found) == compute::VolumeMode::kReadWrite)
+      return *found;
     if (found != volumes.end()) {
-      const bool is_opening = found->mode() == "opening";
+      const bool is_opening = ReportedMode(*found) == compute::VolumeMode::kOpening;
       return process::Failed(
           is_opening ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("the compute has volume ", volume, " ", found->mode(), " only"),

@@ -36,7 +36,7 @@ void AddPids(std::map<std::string, pid_t> pids, control::ClusterStatus& picture)
     }
   }
   for (control::ComputePicture& compute : picture.computes) {
-    if (compute.role != "down") compute.pid = pids[compute.record.id];
+    if (compute.state != control::ComputeState::kDown) compute.pid = pids[compute.record.id];
   }
   for (control::VolumePicture& volume : picture.volumes) volume.writer_pid = pids[volume.writer];
 }

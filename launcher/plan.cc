@@ -102,7 +102,8 @@ void AddRemarks(const control::ClusterStatus& cluster, Plan& plan) {
   const ProcessNames hurt = plan.Names();
   const auto heir =
       std::ranges::find_if(cluster.computes, [&](const control::ComputePicture& compute) {
-        return compute.role == "standby" && std::ranges::count(hurt, compute.record.id) == 0;
+        return compute.state == control::ComputeState::kStandby &&
+               std::ranges::count(hurt, compute.record.id) == 0;
       });
   if (plan.ends_a_writer && heir != cluster.computes.end() &&
       std::ranges::count(hurt, cluster.writer) != 0) {

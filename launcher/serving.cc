@@ -70,9 +70,9 @@ class Opening {
     if (compute.standby()) why_[launcher_.record().volume] = "no standby has taken over yet";
     for (const v1::VolumeState& volume : compute.volumes()) {
       // A writer that lost its quorum goes on as soon as enough nodes answer it again.
-      const bool only_read = volume.mode() == "read-only";
+      const bool only_read = control::ReportedMode(volume) == compute::VolumeMode::kReadOnly;
       if (only_read) only_read_.insert(volume.name());
-      if (only_read || volume.mode() == "opening") {
+      if (only_read || control::ReportedMode(volume) == compute::VolumeMode::kOpening) {
         why_[volume.name()] = volume.mode_reason();
       } else {
         why_.erase(volume.name());

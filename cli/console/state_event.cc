@@ -36,7 +36,7 @@ Json VolumeJson(const VolumePicture* volume, const std::string& name, const Cour
   }
   json["writer"] = course.writer.state_name();
   json["writer_name"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->writer);
-  json["mode"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->mode);
+  json["mode"] = volume != nullptr && volume->mode ? Json(NameOf(*volume->mode)) : Json(nullptr);
   json["rows"] = NullIfNone(course.rows);
   json["endpoint"] = NullIfEmpty(course.endpoint);
   json["files"] = course.holds_files;

@@ -55,7 +55,8 @@ void DiagnoseSilentProcesses(const launcher::Launcher& launcher, control::Cluste
     if (node.state == control::NodeState::kSilent) silent.push_back(node.id);
   }
   for (const control::ComputePicture& compute : cluster.computes) {
-    if (cluster.formed && compute.role == "silent") silent.push_back(compute.record.id);
+    if (cluster.formed && compute.state == control::ComputeState::kSilent)
+      silent.push_back(compute.record.id);
   }
   const control::Problems causes = launcher::ExplainUnreachable(launcher, silent);
   for (size_t i = 0; i < silent.size(); ++i) cluster.diagnoses[silent[i]] = causes[i];

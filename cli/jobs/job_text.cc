@@ -24,7 +24,6 @@ Json TimeOrNull(CommitTime time) {
 Json JobJson(const JobStatus& job, const JobsPicture& jobs) {
   const JobHealth text = DescribeJob(job, jobs);
   const JobReport report = job.report.value_or(JobReport());
-  const bool is_current = text.state != "down" && text.state != "damaged";
   const auto or_null = [](const std::string& word) { return word.empty() ? Json() : Json(word); };
   Json json = {{"kind", NameOf(job.id.kind)},
                {"volume", job.id.volume},
@@ -34,7 +33,7 @@ Json JobJson(const JobStatus& job, const JobsPicture& jobs) {
                {"error", text.problems.empty() ? Json() : Json(text.problems.front().why)},
                {"runner", or_null(report.runner)},
                {"reported_us", TimeOrNull(report.reported_at)},
-               {"lag_ms", is_current && report.lag() ? Json(report.lag()->millis()) : Json()},
+               {"lag_ms", text.is_current && report.lag() ? Json(report.lag()->millis()) : Json()},
                {"lsn", report.position ? Json(report.position->lsn.value()) : Json()}};
   if (job.id.kind == JobKind::kReplication) return json;
   if (job.id.kind == JobKind::kMirror) {

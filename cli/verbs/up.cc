@@ -48,7 +48,7 @@ std::string RetainedLog(const control::ClusterStatus& cluster) {
   uint64_t on_all = 0;
   const control::VolumePicture* most = nullptr;
   for (const control::VolumePicture& volume : cluster.volumes) {
-    if (volume.mode == "opening") return "";  // its limit is not known yet
+    if (volume.mode == compute::VolumeMode::kOpening) return "";  // its limit is not known yet
     on_each_node += volume.retained_log_limit;
     on_all += volume.retained_log_limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
     if (most == nullptr || std::pair(volume.retained_log_limit, volume.own_bytes) >
@@ -68,7 +68,8 @@ std::string RetainedLog(const control::ClusterStatus& cluster) {
 // A client may have asked for a database since: its volume is being opened, and is not waited for.
 bool IsOpenedOnDemand(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
                       const std::vector<std::string>& awaited) {
-  return volume.mode == "opening" && std::ranges::count(awaited, volume.name) == 0 &&
+  return volume.mode == compute::VolumeMode::kOpening &&
+         std::ranges::count(awaited, volume.name) == 0 &&
          control::SlackOf(volume, cluster).can_write;
 }
 

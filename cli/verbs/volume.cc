@@ -143,7 +143,7 @@ absl::Status RunList(const Session& session) {
                       : control::TakesWrites(volume, cluster)        ? " ok"
                       : slack.can_write                              ? ""
                                                                      : " LOST"),
-         volume.role.empty() ? "?" : volume.role, volume.writer.empty() ? "-" : volume.writer,
+         volume.role ? NameOf(*volume.role) : "?", volume.writer.empty() ? "-" : volume.writer,
          volume.parent.empty() ? "-"
                                : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at)),
          policy.age, policy.last_use, policy.expiry});
@@ -165,7 +165,7 @@ void PrintPg(size_t index, const control::PgPicture& pg, uint32_t pages_per_pg, 
   Table table({{"NODE"}, {"AZ"}, {"SEGMENT"}, {"SCL", Align::kRight}, {"LAG", Align::kRight}});
   for (size_t i = 0; i < pg.segments.size(); ++i) {
     const control::SegmentPicture& segment = pg.segments[i];
-    table.AddRow({segment.node, pg.membership.members[i].az.value(), segment.state,
+    table.AddRow({segment.node, pg.membership.members[i].az.value(), control::NameOf(segment.state),
                   Thousands(segment.scl),
                   segment.lag_records ? Thousands(*segment.lag_records) : "-"});
   }
@@ -197,7 +197,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
             << absl::StrCat(absl::Hex(volume.timeline, absl::kZeroPad16)) << "   epoch "
             << volume.epoch << "   VDL " << Thousands(volume.vdl) << "   pages of "
             << Thousands(volume.page_size) << " bytes"
-            << (volume.role.empty() ? "" : "   " + volume.role) << "\n";
+            << (volume.role ? absl::StrCat("   ", NameOf(*volume.role)) : "") << "\n";
   std::cout << "on all disks   " << Bytes(volume.own_bytes) << " its own";
   if (!volume.parent.empty()) {
     std::cout << "; " << Bytes(volume.shared_bytes) << " shared with " << volume.parent

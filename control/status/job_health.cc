@@ -109,6 +109,7 @@ class JobDescriber {
   }
 
   void DescribeCurrent(const JobReport& report) {
+    text_.is_current = true;
     text_.state = NameOf(report.phase);
     const std::string error = OneLine(report.error);
     const Duration every = is_backup() ? job_.spec->backup()->every : Duration();

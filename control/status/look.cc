@@ -21,8 +21,6 @@
 namespace hexad::control {
 namespace {
 
-constexpr char kLost[] = "lost";
-
 // The node before it has responded.
 NodePicture UnaskedNode(const Cluster& cluster, const topology::TopologyNode& node) {
   NodePicture picture{
@@ -83,12 +81,13 @@ quorum::Membership MembershipOf(const v1::NameValue& name, uint64_t pg,
   return membership;
 }
 
-std::string SegmentStateOf(const std::vector<NodePicture>& nodes, const quorum::Member& member) {
+SegmentState SegmentStateOf(const std::vector<NodePicture>& nodes, const quorum::Member& member) {
   const auto node = std::ranges::find(nodes, member.node.value(), &NodePicture::id);
-  if (node == nodes.end()) return "down";
+  if (node == nodes.end()) return NodeState::kDown;
   const uint64_t admitted = member.incarnation.value();
   const bool other_disk = admitted != 0 && admitted != node->incarnation;
-  return node->state == NodeState::kUp && other_disk ? kLost : NameOf(node->state);
+  if (node->state == NodeState::kUp && other_disk) return SegmentCondition::kLost;
+  return node->state;
 }
 
 // The highest SCL that a write quorum of whole segments has.
@@ -117,7 +116,7 @@ PgPicture PgFromSegments(quorum::Membership membership, const std::vector<Segmen
   PgPicture pg{.membership = std::move(membership)};
   for (const quorum::Member& member : pg.membership.members) {
     pg.segments.push_back({.node = member.node.value(), .state = SegmentStateOf(nodes, member)});
-    pg.segments.back().whole = pg.segments.back().state != kLost;
+    pg.segments.back().whole = pg.segments.back().state != SegmentState(SegmentCondition::kLost);
   }
   repairs.AddTo(pg);
   uint64_t highest = 0;
@@ -183,6 +182,16 @@ VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& v
   return volume;
 }
 
+// The inverse of compute::StateOf.
+SegmentState ReportedState(const v1::SegmentState& said) {
+  for (const SegmentState state :
+       {SegmentState(NodeState::kUp), SegmentState(SegmentCondition::kLagging),
+        SegmentState(SegmentCondition::kUntrusted)}) {
+    if (said.state() == NameOf(state)) return state;
+  }
+  return NodeState::kDown;
+}
+
 // What a writer has never heard of a segment is known from the segment itself, if at all.
 void AddSegmentView(const v1::SegmentState& said, SegmentPicture& segment) {
   if (said.heard()) {
@@ -194,7 +203,7 @@ void AddSegmentView(const v1::SegmentState& said, SegmentPicture& segment) {
     const v1::SegmentRefill& refill = said.refill();
     segment.refill = {refill.records(), refill.left(), refill.began_ms(), refill.ended_ms()};
   }
-  if (segment.state == NameOf(NodeState::kUp)) segment.state = said.state();
+  if (segment.is_up()) segment.state = ReportedState(said);
 }
 
 compute::ReadStatistics ReadStatisticsOf(const v1::PageReadCounts& wire) {
@@ -209,7 +218,7 @@ compute::ReadStatistics ReadStatisticsOf(const v1::PageReadCounts& wire) {
 
 // What the compute says replaces what the segments say.
 void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
-  volume.mode = said.mode();
+  volume.mode = ReportedMode(said);
   volume.reason = said.mode_reason();
   volume.epoch = said.epoch_number();
   volume.vdl = said.vdl();
@@ -253,7 +262,7 @@ void AddAckTimes(const v1::VolumeState& said, const ClusterStatus& picture,
 void AddWriterErrors(const v1::VolumeState& said, std::vector<NodePicture>& nodes) {
   for (const v1::PgState& pg : said.pgs()) {
     for (const v1::SegmentState& segment : pg.segments()) {
-      if (segment.state() == NameOf(NodeState::kUp)) continue;
+      if (ReportedState(segment) == SegmentState(NodeState::kUp)) continue;
       const auto node = std::ranges::find(nodes, segment.node(), &NodePicture::id);
       if (node != nodes.end() && node->writer_error.empty()) node->writer_error = segment.trouble();
     }
@@ -325,7 +334,7 @@ void AddWriters(const Cluster& cluster, const CollectOptions& options, ClusterSt
     AddComputeView(said, *volume);
     AddAckTimes(said, picture, times);
     AddWriterErrors(said, picture.nodes);
-    if (said.mode() != "opening") volume->sql = writer->sql;
+    if (ReportedMode(said) != compute::VolumeMode::kOpening) volume->sql = writer->sql;
   }
 }
 
@@ -336,15 +345,17 @@ void AddComputes(const Cluster& cluster, process::Millis patience, ClusterStatus
   std::vector<std::string> addresses;
   for (const ComputeRecord& compute : cluster.spec().computes) {
     addresses.push_back(compute.sql);
-    ComputePicture& seen = picture.computes.emplace_back(ComputePicture{compute, 0, "down"});
+    ComputePicture& seen = picture.computes.emplace_back(ComputePicture{compute});
     const ProcessState state = cluster.StateOf(compute.id);
     if (state == ProcessState::kDown) continue;
-    seen.role = state == ProcessState::kPaused ? "paused" : "silent";
+    seen.state = state == ProcessState::kPaused ? ComputeState::kPaused : ComputeState::kSilent;
     if (state == ProcessState::kPaused) continue;
     const auto role = cluster.client().RoleOf(compute.id, patience);
-    if (role.ok()) seen.role = role->standby() ? "standby" : "writer";
+    if (role.ok()) seen.state = role->standby() ? ComputeState::kStandby : ComputeState::kWriter;
   }
-  const auto is_silent = [](const ComputePicture& seen) { return seen.role == "silent"; };
+  const auto is_silent = [](const ComputePicture& seen) {
+    return seen.state == ComputeState::kSilent;
+  };
   if (picture.on_hosts && std::ranges::all_of(picture.computes, is_silent)) {
     picture.compute = ProcessState::kDown;
   }

@@ -1,6 +1,7 @@
 #include "control/status/picture.h"
 
 #include <algorithm>
+#include <array>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -54,6 +55,17 @@ const char* NameOf(CopyState state) {
       break;
   }
   return "absent";
+}
+
+const char* NameOf(SegmentState state) {
+  constexpr std::array kNames = {"lagging", "untrusted", "filling", "lost"};
+  if (const auto* node = std::get_if<NodeState>(&state)) return NameOf(*node);
+  return kNames.at(static_cast<size_t>(std::get<SegmentCondition>(state)));
+}
+
+const char* NameOf(ComputeState state) {
+  constexpr std::array kNames = {"writer", "standby", "silent", "paused", "down"};
+  return kNames.at(static_cast<size_t>(state));
 }
 
 std::vector<std::string> ClusterStatus::UpNodes() const {

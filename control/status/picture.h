@@ -11,11 +11,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "compute/cache/core/cache_terms.h"
 #include "compute/core/volume_policy.h"
+#include "compute/engine.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
 #include "control/cluster_spec.h"
@@ -28,6 +30,7 @@
 #include "quorum/base/disk_space.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/quorum_set.h"
+#include "quorum/sets/replication.h"
 
 namespace hexad::control {
 
@@ -120,6 +123,16 @@ struct RefillPicture {
   int64_t ended_ms = 0;  // 0: it is under way
 };
 
+// Why a segment is of no use, or of less, although its node is up.
+enum class SegmentCondition : uint8_t {
+  kLagging,
+  kUntrusted,
+  kFilling,
+  kLost,  // the node has another disk now
+};
+using SegmentState = std::variant<NodeState, SegmentCondition>;
+const char* NameOf(SegmentState state);
+
 struct SegmentPicture {
   std::string node = {};
   uint64_t scl = 0;
@@ -129,10 +142,11 @@ struct SegmentPicture {
   std::optional<uint64_t> lag_records = {};
   std::optional<RefillPicture> refill = {};  // the newest, as long as the compute remembers it
   uint64_t last_ack_us = 0;                  // 0: unknown
-  // up, lagging, untrusted, filling; lost: the node has another disk now; or the node's state.
-  std::string state = {};
+  SegmentState state = NodeState::kDown;
   bool whole = true;  // false: it counts for no quorum, even if its node is up
   CopyState health = CopyState::kAbsent;
+
+  bool is_up() const { return state == SegmentState(NodeState::kUp); }
 };
 
 // One place of a PG goes to another disk, which may be the same node's.
@@ -226,8 +240,8 @@ struct VolumePicture {
   std::string server = {};
   std::string server_address = {};
   ServerStatus server_status = {};
-  std::string sql = {};   // where PostgreSQL's clients find it; empty if nowhere
-  std::string mode = {};  // of the writer: read-write, read-only, fenced; empty if it cannot tell
+  std::string sql = {};  // where PostgreSQL's clients find it; empty if nowhere
+  std::optional<compute::VolumeMode> mode = {};  // of the writer, if it reports one
   std::string reason = {};
   // Of a clone: its parent's name (the timeline's number if it has none any more), and where it
   // left it.
@@ -245,13 +259,16 @@ struct VolumePicture {
   std::set<std::string> held_by = {};  // readers and unreleased clones that delay its GC
   std::vector<LeasePicture> leases = {};
   std::vector<PgPicture> pgs = {};
-  bool vanished = false;                    // no responding node stores one of its PGs
-  std::optional<proto::Caller> mount = {};  // its writer, if that is a mount that responds
-  std::string role = {};  // mirror, demoted or restoring; empty: a primary, or not known
+  bool vanished = false;                        // no responding node stores one of its PGs
+  std::optional<proto::Caller> mount = {};      // its writer, if that is a mount that responds
+  std::optional<quorum::VolumeRole> role = {};  // nothing: not known
   std::vector<ReplicaStatus> replicas = {};
   std::string reader_address = {};  // that leads to the replicas; empty: none
   compute::VolumePolicy policy = {};
   std::optional<TablesPicture> tables = {};
+
+  bool may_be_primary() const { return !role || role == quorum::VolumeRole::kPrimary; }
+  bool may_be_writable() const { return !mode || mode == compute::VolumeMode::kReadWrite; }
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.
@@ -289,10 +306,17 @@ struct SpaceUsage {
   uint64_t FreedByDrop() const { return clones.empty() ? total_bytes : garbage_bytes + held_bytes; }
 };
 
+enum class ComputeState : uint8_t { kWriter, kStandby, kSilent, kPaused, kDown };
+const char* NameOf(ComputeState state);
+
 struct ComputePicture {
   ComputeRecord record;
   int pid = 0;
-  std::string role;  // writer, standby, silent, paused, down
+  ComputeState state = ComputeState::kDown;
+
+  bool responds() const {
+    return state == ComputeState::kWriter || state == ComputeState::kStandby;
+  }
 };
 
 struct JobsPicture {

@@ -80,12 +80,13 @@ void CheckComputes(const ClusterStatus& cluster, Problems& problems) {
   for (const ComputePicture& compute : cluster.computes) {
     const std::string& id = compute.record.id;
     if (!cluster.on_hosts && id == cluster.writer) continue;
-    if (compute.role == "writer" || compute.role == "standby") continue;
+    if (compute.responds()) continue;
     problems.push_back(
         DiagnosisOf(id, cluster)
-            .value_or(Problem{absl::StrCat(id, " is ", compute.role),
-                              "it cannot take over from a lost writer",
-                              Command({compute.role == "paused" ? "resume" : "restart", id})}));
+            .value_or(Problem{
+                absl::StrCat(id, " is ", NameOf(compute.state)),
+                "it cannot take over from a lost writer",
+                Command({compute.state == ComputeState::kPaused ? "resume" : "restart", id})}));
   }
 }
 
@@ -204,21 +205,22 @@ void CheckVolumes(const ClusterStatus& cluster, Problems& problems) {
                         slack.can_read ? "" : "; too few even to read"),
            WayToAQuorum(slack, cluster)});
     }
-    if (volume.role == NameOf(quorum::VolumeRole::kRestoring)) {
+    if (volume.role == quorum::VolumeRole::kRestoring) {
       problems.push_back({absl::StrCat("volume ", volume.name, " is not completely restored"),
                           "its restore is still running, or was interrupted",
                           "repeat the restore, or: " + Command({"volume", "drop", volume.name}),
                           Severity::kNote});
     }
-    if (volume.mode == "fenced" || volume.mode == "read-only") {
+    if (volume.mode == compute::VolumeMode::kFenced ||
+        volume.mode == compute::VolumeMode::kReadOnly) {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
       // are back, and a restart would only lose what it has in memory.
-      problems.push_back(
-          {absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
-           volume.reason,
-           volume.mode == "fenced"
-               ? Command({"restart", cluster.writer})
-               : "writes resume automatically once a write quorum is available"});
+      problems.push_back({absl::StrCat("volume ", volume.name, " is ",
+                                       std::string(NameOf(*volume.mode)), " at ", volume.writer),
+                          volume.reason,
+                          volume.mode == compute::VolumeMode::kFenced
+                              ? Command({"restart", cluster.writer})
+                              : "writes resume automatically once a write quorum is available"});
     }
   }
 }

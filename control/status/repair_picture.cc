@@ -163,7 +163,7 @@ void RepairPicture::AddHealth(ClusterStatus& cluster) const {
         segment.health = health->members[i].StateOf(TimelineId(volume.timeline));
         const bool lags =
             segment.health == CopyState::kBehind || segment.health == CopyState::kMissing;
-        if (lags && segment.state == NameOf(NodeState::kUp)) segment.state = "lagging";
+        if (lags && segment.is_up()) segment.state = SegmentCondition::kLagging;
       }
     }
   }
@@ -186,7 +186,7 @@ void RepairPicture::AddTo(PgPicture& pg) const {
     if (!lost && !fills) continue;
     SegmentPicture& segment = pg.segments[i];
     segment.whole = false;
-    if (!lost && segment.state == NameOf(NodeState::kUp)) segment.state = "filling";
+    if (!lost && segment.is_up()) segment.state = SegmentCondition::kFilling;
   }
   for (const quorum::Replacement& change : pg.membership.replacing) {
     const compute::MemberHealth& joining = health->members[change.joining];

@@ -103,9 +103,8 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
 }
 
 bool TakesWrites(const VolumePicture& volume, const ClusterStatus& cluster) {
-  const bool writable = volume.mode.empty() || volume.mode == "read-write";
   const bool written = volume.writer == kBench || !volume.mounted_at.empty() ||
-                       (cluster.compute_answers && writable);
+                       (cluster.compute_answers && volume.may_be_writable());
   const VolumeSlack slack = SlackOf(volume, cluster);
   return written && slack.can_write && !(volume.writer.empty() && slack.lacks_names);
 }

@@ -105,7 +105,7 @@ absl::StatusOr<bool> OpenVolumes(Launcher& launcher, std::vector<std::string>& w
                                   !control::CheckPrimary(launcher.cluster(), name).ok();
       if (is_dropped || is_not_primary) std::erase(wanted, name);
       why = absl::StrCat("volume ", name, " is not open: ", opened.message());
-    } else if (open->mode() != "read-write") {
+    } else if (control::ReportedMode(*open) != compute::VolumeMode::kReadWrite) {
       why = absl::StrCat("volume ", name, " is ", open->mode(), ": ", open->mode_reason());
     }
   }

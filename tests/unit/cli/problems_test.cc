@@ -93,10 +93,7 @@ TEST(ClusterProblems, StatusSuggestsDoctorForProcesses) {
       {"problem: compute is paused", [](ClusterStatus& c) { c.compute = ProcessState::kPaused; }},
       {"note: compute does not respond", [](ClusterStatus& c) { c.compute_answers = false; }},
       {"problem: standby-1 is down",
-       [](ClusterStatus& c) {
-         c.computes.emplace_back().record.id = "standby-1";
-         c.computes.back().role = "down";
-       }},
+       [](ClusterStatus& c) { c.computes.emplace_back().record.id = "standby-1"; }},
       {"problem: the cluster is not formed",
        [](ClusterStatus& c) {
          c.on_hosts = true;
@@ -129,9 +126,10 @@ TEST(ClusterProblems, StatusSuggestsDoctorForVolumesAndServices) {
   const process::Problem broken{"it is broken", "", "restart it"};
   ExpectDoctorIsSuggested({
       {"problem: volume main cannot write", [](ClusterStatus& c) { c.health.pgs.clear(); }},
-      {"problem: volume main is fenced", [](ClusterStatus& c) { c.volumes[0].mode = "fenced"; }},
+      {"problem: volume main is fenced",
+       [](ClusterStatus& c) { c.volumes[0].mode = compute::VolumeMode::kFenced; }},
       {"note: volume main is not completely restored",
-       [](ClusterStatus& c) { c.volumes[0].role = "restoring"; }},
+       [](ClusterStatus& c) { c.volumes[0].role = quorum::VolumeRole::kRestoring; }},
       {"problem: it is broken",
        [&](ClusterStatus& c) { c.volumes[0].server_status.problems = {broken}; }},
       {"note: it is broken",

@@ -44,7 +44,7 @@ class RepairTextTest : public testing::Test {
   }
   static void AddMember(control::PgPicture& pg, const control::NodePicture& node) {
     pg.membership.members.push_back({NodeId(node.id), AzId(node.az), Incarnation(1)});
-    pg.segments.push_back({.node = node.id, .state = "up"});
+    pg.segments.push_back({.node = node.id, .state = control::NodeState::kUp});
   }
   control::PgPicture& pg() { return cluster_.volumes[0].pgs[0]; }
   // A disk of this node joins for n6's.
@@ -52,7 +52,8 @@ class RepairTextTest : public testing::Test {
     pg().membership =
         *quorum::StartFilling(pg().membership, 5, {NodeId(node.id), AzId("c"), Incarnation(2)});
     pg().segments[5].whole = node.id != "n6";
-    pg().segments.push_back({.node = node.id, .state = "filling", .whole = false});
+    pg().segments.push_back(
+        {.node = node.id, .state = control::SegmentCondition::kFilling, .whole = false});
     node.filling = {.percent = 41, .bytes_per_s = 52'000'000, .left_s = 18};
     node.pgs = 12;
     node.pgs_to_fill = 3;

@@ -299,7 +299,7 @@ TEST(SlackTest, NoWriteSucceedsWithoutAWriter) {
   cluster.compute_answers = true;
   EXPECT_TRUE(control::TakesWrites(cluster.volumes[0], cluster))
       << "it opens the volume for who asks";
-  cluster.volumes[0].mode = "fenced";
+  cluster.volumes[0].mode = compute::VolumeMode::kFenced;
   EXPECT_FALSE(control::TakesWrites(cluster.volumes[0], cluster));
   cluster.volumes[0].writer = kBench;
   EXPECT_TRUE(control::TakesWrites(cluster.volumes[0], cluster));
