@@ -16,6 +16,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/hosts/subcommands.h"
 #include "cli/interrupt.h"
@@ -137,8 +138,16 @@ int ReportParseError(const CLI::App& app, const CLI::ParseError& error, const Se
   if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::Success)) {
     return app.exit(error);  // --help and --version
   }
-  if (session.argv.empty() && !session.json) {
-    std::cerr << app.help();
+  const bool lacks_subcommand =
+      at->get_require_subcommand_min() > 0 && app.remaining(true).empty() &&
+      error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError);
+  if (lacks_subcommand && session.json) {
+    return Report(session,
+                  process::WrongUsage({error.what(), "one of " + absl::StrJoin(VerbsOf(at), ", "),
+                                       PathOf(at) + " --help"}));
+  }
+  if (lacks_subcommand) {
+    std::cerr << app.help();  // CLI11 gives that of `at`
     return static_cast<int>(process::ExitCode::kUsage);
   }
   const std::string described = DescribeStray(at, app.remaining(true));

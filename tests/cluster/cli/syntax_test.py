@@ -11,6 +11,10 @@ class Syntax(ClusterTest):
         self.start("--faults")
         hexad = self.cluster.hexad
         self.assertIn("backtrack", check(hexad, code=USAGE).stderr)
+        for group, subcommand in (("volume", "retain"), ("node", "drain"), ("disk", "corrupt"), ("bench", "sweep"),
+                                  ("backup", "rekey"), ("mirror", "promote")):
+            self.assertIn(f"\n  {subcommand} ", check(hexad, group, code=USAGE).stderr)
+            self.assertIn(subcommand, check(hexad, group, "--json", code=USAGE).stdout)
         self.assertEqual(run(hexad, "help", "volume", "drop"), run(hexad, "volume", "drop", "--help"))
         self.assertIn("did you mean down?", self.hexad("stop", code=USAGE))
         self.assertIn("hexad postgres --stop", self.hexad("postgres", "stop", code=USAGE))
