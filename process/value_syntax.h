@@ -116,8 +116,8 @@ inline std::optional<uint64_t> ParseByteRate(std::string_view text) {
   return ParseByteSize(text);
 }
 
-// Items between commas, blanks or line ends. Nothing before or after a comma is an empty item, which
-// callers refuse: it is what an unset shell variable leaves.
+// Items between commas, blanks or line ends. The list may end with a comma, as a shell loop leaves it.
+// Nothing before a comma is an empty item, which callers refuse: it is what an unset variable leaves.
 inline std::vector<std::string> SplitList(const std::string& text) {
   std::vector<std::string> items;
   for (const absl::string_view part : absl::StrSplit(text, ',')) {
@@ -126,6 +126,7 @@ inline std::vector<std::string> SplitList(const std::string& text) {
     items.insert(items.end(), words.begin(), words.end());
     if (words.empty()) items.emplace_back();
   }
+  if (items.size() > 1 && items.back().empty()) items.pop_back();
   return items;
 }
 

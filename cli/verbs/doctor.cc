@@ -79,7 +79,7 @@ void AddDoctor(CLI::App& app, Session& session) {
   verb->callback([&session, accept] {
     session.run = [&session, accept] {
       return RunDoctor(session,
-                       accept->empty() ? *accept : process::SplitList(absl::StrJoin(*accept, ",")));
+                       accept->empty() ? *accept : process::SplitList(absl::StrJoin(*accept, " ")));
     };
   });
 }

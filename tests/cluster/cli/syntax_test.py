@@ -28,7 +28,8 @@ class Syntax(ClusterTest):
         self.assertIn("500 us", self.hexad("slow", "n1", "--disk", "0.5ms", "--dry-run"))
         self.assertEqual([process["name"] for process in self.json("kill", "n1, az:a", "--dry-run")["processes"]],
                          ["n1", "n2"])
-        self.hexad("kill", "n1,", code=USAGE)
+        self.assertEqual([process["name"] for process in self.json("kill", "n1,", "--dry-run")["processes"]], ["n1"])
+        self.hexad("kill", "n1,,n2", code=USAGE)
         self.assertEqual(len(self.hexad("logs", "n1", "-n", "1").splitlines()), 1)
 
         self.sql("create table t (n int); insert into t values (1)")

@@ -39,7 +39,10 @@ TEST(ValueSyntax, Sizes) {
 
 TEST(ValueSyntax, Lists) {
   EXPECT_THAT(SplitList("a, b\r\nc d\n"), ElementsAre("a", "b", "c", "d"));
-  EXPECT_THAT(SplitList("a,"), ElementsAre("a", ""));
+  EXPECT_THAT(SplitList("a,b,\n"), ElementsAre("a", "b"));
+  EXPECT_THAT(SplitList("a,,"), ElementsAre("a", ""));
+  EXPECT_THAT(SplitList(",a"), ElementsAre("", "a"));
+  EXPECT_THAT(SplitList(","), ElementsAre(""));
 }
 
 }  // namespace
