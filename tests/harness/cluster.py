@@ -26,6 +26,12 @@ class Cluster:
             self.close()  # otherwise the directory goes first, and the guardian finds no process to stop
             raise
 
+    def __enter__(self) -> "Cluster":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
     def close(self) -> None:
         self.guardian.communicate()  # closes its input
         self.root.cleanup()
