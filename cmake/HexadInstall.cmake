@@ -65,7 +65,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS ca-certificates) # backups to S3 over HTTPS
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, passwd") # backups to S3 over HTTPS; the user hexad-server
 set(debian ${PROJECT_SOURCE_DIR}/cluster-scripts/deploy/debian)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 set(CPACK_INSTALLED_DIRECTORIES ${debian}/etc etc) # only in the package

@@ -1,6 +1,5 @@
 #include "launcher/servers/server_process.h"
 
-#include <pwd.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -152,12 +151,6 @@ absl::Status CheckServerPortFree(const SavedServer& server) {
            process::Command({server.spec.engine, server.volume, "--port", "PORT"})});
 }
 
-std::string ServerUser(const Engine& engine) {
-  if (geteuid() != 0) return "";
-  // mariadb-server-core creates no user.
-  return getpwnam(engine.user.c_str()) != nullptr ? engine.user : "nobody";
-}
-
 absl::Status PrepareServerDirectories(const Serving& serving) {
   std::error_code error;
   fs::remove_all(serving.temporary, error);
@@ -178,7 +171,7 @@ absl::Status PrepareServerDirectories(const Serving& serving) {
 Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server) {
   Serving serving;
   serving.volume = server.volume;
-  serving.user = LocalServerUser(engine);
+  serving.user = ServerUser(engine);
   serving.users_dir = UsersDir(dir.folder());
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";

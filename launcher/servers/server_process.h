@@ -24,8 +24,6 @@ namespace hexad::launcher {
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs);
 absl::Status CheckServerPortFree(const SavedServer& server);
-// On hosts; see also LocalServerUser. Empty unless this process is root.
-std::string ServerUser(const Engine& engine);
 // Empties the server's temporary directory, and creates the account and the mount points that
 // root's servers use.
 absl::Status PrepareServerDirectories(const Serving& serving);

@@ -11,6 +11,7 @@
 #include "launcher/servers/hosts/host_login.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/supervisor_times.h"
+#include "launcher/servers/users/server_filter.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
@@ -121,9 +122,11 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
   const int reader_port = has_pool_ ? settings.pooled_reader_port : settings.reader_port;
   reader_error_ = Listen(spec, endpoint::Route::kReader, settings.replicas > 0 ? reader_port : 0);
   if (!has_pool_) return absl::OkStatus();
+  const std::string user = ServerUser(*FindEngine("postgres"));
+  RETURN_IF_ERROR(EnsureServerAccount(user));
   return pools_.Open(spec, {.host = PublicListenHost(options_),
                             .serving = {.volume = options_.volume,
-                                        .user = ServerUser(*FindEngine("postgres")),
+                                        .user = user,
                                         .temporary = {},
                                         .recipe_dir = {},
                                         .secrets_dir = options_.secrets_dir},

@@ -12,6 +12,7 @@
 #include "control/servers/clone_policy.h"
 #include "control/servers/init_scripts.h"
 #include "launcher/machine/ports.h"
+#include "launcher/servers/users/server_filter.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/sockets.h"
 

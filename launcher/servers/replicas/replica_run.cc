@@ -61,7 +61,7 @@ ReplicaRun::ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPr
     return;
   }
   serving_.volume = place.volume;
-  serving_.user = (place.users_dir.empty() ? ServerUser : LocalServerUser)(*primary_.engine);
+  serving_.user = ServerUser(*primary_.engine);
   serving_.users_dir = place.users_dir;
   serving_.temporary = directory_ + "/temporary";
   serving_.recipe_dir = directory_ + "/recipe";

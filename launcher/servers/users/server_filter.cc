@@ -39,7 +39,7 @@ absl::Status EnsureServerAccount(const std::string& user) {
        std::string(absl::StripAsciiWhitespace(added.text)), absl::StrJoin(command, " ")});
 }
 
-std::string LocalServerUser(const Engine& engine) {
+std::string ServerUser(const Engine& engine) {
   if (geteuid() != 0) return "";
   return AccountId(engine.user) ? engine.user : kServerAccount;
 }

@@ -1,4 +1,5 @@
-// Gives a local cluster's stock servers and pools hexad-user-filter.so (process/users/preload.cc).
+// The user of stock servers and pools. In a local cluster, they also get hexad-user-filter.so
+// (process/users/preload.cc).
 #pragma once
 
 #include <string>
@@ -11,8 +12,8 @@
 namespace hexad::launcher {
 
 // Empty unless this process is root. Without its package's user, a server gets an account of its
-// own: the cluster admits its servers' users, and many other programs run as nobody.
-std::string LocalServerUser(const Engine& engine);
+// own. Many other programs run as nobody, and would share its key, its data and its local access.
+std::string ServerUser(const Engine& engine);
 // Creates that account of its own if `user` names it.
 absl::Status EnsureServerAccount(const std::string& user);
 

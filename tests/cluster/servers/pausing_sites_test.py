@@ -1,7 +1,11 @@
 """The cases of pausing_test for MySQL, and on hosts."""
-from harness import main
+import os
+import pwd
+from typing import Any
+
+from harness import main, run
 from harness.engines import install_or_skip, programs
-from hosted import HostedTest
+from hosted import HOSTS, HostedTest
 from pausing_test import PausingTest
 from printed_clients import ask
 
@@ -23,7 +27,25 @@ class Hosts(HostedTest, PausingTest):
 
     def test_mariadb(self) -> None:
         self.hexad("up")
-        self.check_mysql_family(self.serve("mariadb", "--", "--event-scheduler=ON"))
+        served = self.serve("mariadb", "--", "--event-scheduler=ON")
+        self.check_mysql_family(served)
+        if os.geteuid() == 0:
+            self.check_that_the_server_takes_its_files_from_nobody(served)
+
+    def check_that_the_server_takes_its_files_from_nobody(self, served: Any) -> None:
+        """Release 0.3.0 ran it as nobody if its package had created no user."""
+        def on_volume(*words: str) -> str:
+            self.hexad("mariadb", "--stop")
+            (self.scratch / "mounted").mkdir(exist_ok=True)
+            return run(self.program.with_name("hexad-mount"), "--topology", self.etc(HOSTS[0]) / "topology.toml",
+                       "--tls", self.etc(HOSTS[0]) / "writer", "--volume", "mariadb", "--dir", self.scratch / "mounted",
+                       "--", *words)
+
+        on_volume("chown", "-hR", "nobody:nogroup", "mariadb/data")
+        self.hexad("mariadb")
+        ask(served, "CREATE TABLE d.t (n int)")
+        own = "mysql" if "mysql" in {user.pw_name for user in pwd.getpwall()} else "hexad-server"
+        self.assertEqual(set(on_volume("find", "mariadb/data", "-printf", "%u\\n").split()), {own})
 
 
 if __name__ == "__main__":
