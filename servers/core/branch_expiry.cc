@@ -6,6 +6,18 @@
 #include "quorum/base/check.h"
 
 namespace hexad::servers {
+namespace {
+
+bool IsKept(const compute::VolumePolicy& policy, BranchExpiry::Facts facts) {
+  const auto state = [](bool objects) {
+    return objects ? GuardState::kObjects : GuardState::kClear;
+  };
+  // Nobody is there to see a backup end, so any job keeps the branch.
+  const DeletionFacts guards{state(policy.is_protected), facts.readers, state(facts.has_job)};
+  return !BlockingGuards(guards, {}).empty() || facts.has_child;
+}
+
+}  // namespace
 
 BranchExpiry::Verdict BranchExpiry::Judge(const compute::VolumePolicy& policy, Facts facts,
                                           int64_t wall_ms, Instant now) {
@@ -19,16 +31,18 @@ BranchExpiry::Verdict BranchExpiry::Judge(const compute::VolumePolicy& policy, F
   }
   if (std::exchange(uses_, policy.uses) != policy.uses || !unused_since_) unused_since_ = now;
   if (had_client) return Verdict::kRecordUse;
-  const auto state = [](bool objects) {
-    return objects ? GuardState::kObjects : GuardState::kClear;
-  };
-  // Nobody is there to see a backup end, so any job keeps the branch.
-  const DeletionFacts guards{state(policy.is_protected), facts.readers, state(facts.has_job)};
-  if (!BlockingGuards(guards, {}).empty() || facts.has_child) return Verdict::kKeep;
+  if (IsKept(policy, facts)) return Verdict::kKeep;
   INVARIANT(*unused_since_ <= now);
   const Duration needed = std::min(Duration::Millis(policy.expire_ms), kMinObservation);
   return idle_ms >= policy.expire_ms && now - *unused_since_ >= needed ? Verdict::kDrop
                                                                        : Verdict::kKeep;
+}
+
+bool BranchExpiry::OverrulesServer(const compute::VolumePolicy& policy, Facts facts,
+                                   Duration unused_for) {
+  INVARIANT(policy.IsValid() && unused_for >= Duration());
+  return policy.expire_ms > 0 && unused_for.millis() >= policy.expire_ms && !facts.has_client &&
+         !IsKept(policy, facts);
 }
 
 }  // namespace hexad::servers

@@ -32,6 +32,12 @@ class BranchExpiry {
   // REQUIRES: the policy expires, and there is no gap in the observations; otherwise start anew.
   Verdict Judge(const compute::VolumePolicy& policy, Facts facts, int64_t wall_ms, Instant now);
 
+  // A running server counts as a client, so one that objects to every pause would keep its branch for
+  // ever. Returns whether it pauses regardless, after `unused_for` without a client. What a pause loses
+  // would be dropped with the branch, so this is false if anything else keeps the branch.
+  static bool OverrulesServer(const compute::VolumePolicy& policy, Facts facts,
+                              Duration unused_for);
+
  private:
   uint64_t uses_ = 0;                    // of the last policy
   std::optional<Instant> unused_since_;  // empty while it has a client or a reader, and at first

@@ -19,6 +19,7 @@ bool Router::Arrive(ClientId id, Route route, bool has_room, Instant now) {
   ++queued;
   ++totals_.accepted;
   idle_since_.reset();
+  unused_for_ = {};
   pending_.emplace(id, Pending{.route = route, .deadline = now + options_.wait_timeout});
   return true;
 }
@@ -91,6 +92,11 @@ void Router::NotePaused() {
 }
 
 void Router::NoteRunning() {
+  NoteObjection();
+  unused_for_ = {};
+}
+
+void Router::NoteObjection() {
   activity_ = Activity::kRunning;
   idle_since_.reset();
 }
@@ -237,10 +243,14 @@ void Router::StepActivity(Instant now) {
   }
   const bool is_idle = activity_ == Activity::kRunning && pending_.empty() && sessions_.empty() &&
                        backends_.contains(kWriterIndex);
-  if (!is_idle || pause_after_ == Duration()) return idle_since_.reset();
+  if (!is_idle || pause_after_ == Duration()) {
+    if (activity_ != Activity::kPausing) unused_for_ = {};
+    return idle_since_.reset();
+  }
   if (!idle_since_) idle_since_ = now;
   if (now >= *idle_since_ + pause_after_) {
     activity_ = Activity::kPausing;
+    unused_for_ = unused_for_ + (now - *idle_since_);
   } else {
     next_deadline_ = std::min(next_deadline_, *idle_since_ + pause_after_);
   }
@@ -273,6 +283,7 @@ std::vector<Router::Effect> Router::Step(Instant now) {
 EndpointState Router::state() const {
   EndpointState state = totals_;
   state.activity = activity_;
+  state.unused_for = unused_for_;
   state.waiting = static_cast<uint32_t>(pending_.size());
   state.clients = static_cast<uint32_t>(pending_.size() + sessions_.size());
   state.fallbacks = static_cast<uint32_t>(fallbacks_.size());

@@ -45,8 +45,9 @@ struct EndpointState {
   uint32_t clients = 0;                            // forwarded or waiting
   uint32_t waiting = 0;
   uint32_t writer_sessions = 0;
-  uint32_t fallbacks = 0;  // those of them that are readers
-  uint32_t draining = 0;   // sessions of withdrawn replicas
+  uint32_t fallbacks = 0;    // those of them that are readers
+  uint32_t draining = 0;     // sessions of withdrawn replicas
+  Duration unused_for = {};  // kPausing: how long it has had no client, across objections
   // Since the start.
   uint64_t accepted = 0;
   uint64_t held = 0;  // found no backend on arrival
@@ -99,7 +100,8 @@ class Router {
 
   void SetPauseAfter(Duration idle) { pause_after_ = idle; }  // zero: never
   void NotePaused();                                          // no backend runs
-  void NoteRunning();  // the server was started, or was not stopped after all
+  void NoteRunning();    // the server was started, or was not stopped after all
+  void NoteObjection();  // like NoteRunning, but the server is known to have had no client
 
   // Call it after any input and at NextDeadline, and execute all effects before the next input.
   std::vector<Effect> Step(Instant now);
@@ -164,6 +166,7 @@ class Router {
   Activity activity_ = Activity::kRunning;
   Duration pause_after_;
   std::optional<Instant> idle_since_;  // while the writer is ready and has no client
+  Duration unused_for_;                // the idle periods in a row, which only objections parted
   Instant next_deadline_ = Instant::Never();
   EndpointState totals_;
 };

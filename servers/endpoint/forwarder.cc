@@ -208,6 +208,10 @@ void Endpoint::NoteRunning() {
   loop_.Change(id_, [](ConnectionSet& all) { all.MutableRouter().NoteRunning(); });
 }
 
+void Endpoint::NoteObjection() {
+  loop_.Change(id_, [](ConnectionSet& all) { all.MutableRouter().NoteObjection(); });
+}
+
 EndpointState Endpoint::state() const {
   return loop_.Read(id_, [](const ConnectionSet& all) { return all.router().state(); });
 }

@@ -93,6 +93,7 @@ class Endpoint {
   void SetPauseAfter(Duration idle);  // zero: never
   void NotePaused();
   void NoteRunning();
+  void NoteObjection();
 
   EndpointState state() const;
 

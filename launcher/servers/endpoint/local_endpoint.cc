@@ -168,8 +168,9 @@ void LocalEndpoint::StartJob(Job job) {
 void LocalEndpoint::StartPause() {
   is_waking_ = false;
   const pid_t pid = offers_.contains(endpoint::kWriterIndex) ? server_pid_ : 0;
-  StartJob([volume = volume_, pid](const LocalCluster& local) {
-    return PauseServer(local, volume, pid);
+  const Duration unused_for = endpoint_ ? endpoint_->state().unused_for : Duration();
+  StartJob([volume = volume_, pid, unused_for](const LocalCluster& local) {
+    return PauseServer(local, volume, pid, unused_for);
   });
 }
 
@@ -208,6 +209,8 @@ void LocalEndpoint::FinishJob() {
   if (IsPaused(local_.dir(), volume_)) {
     endpoint_->NotePaused();
     offers_.clear();
+  } else if (absl::IsFailedPrecondition(outcome.objection)) {
+    endpoint_->NoteObjection();
   } else {
     endpoint_->NoteRunning();
   }

@@ -2,13 +2,17 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "control/jobs/job_registers.h"
 #include "launcher/servers/endpoint/mysql_pause_check.h"
+#include "process/log_line.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
+#include "servers/core/branch_expiry.h"
 #include "servers/endpoint/server_sockets.h"
 #include "servers/engines/access_dir.h"
 #include "servers/replicas/postgres_session.h"
@@ -26,14 +30,14 @@ std::string DescribeBypass(const IdleServer& server, const endpoint::ServerSocke
   return absl::StrCat("port ", socket.port, " for other machines");
 }
 
-PauseObjection AskSockets(const IdleServer& server) {
-  using Kind = endpoint::ServerSocket::Kind;
-  const Kind counted = server.is_clone ? Kind::kAccepted : Kind::kListening;
+using SocketKind = endpoint::ServerSocket::Kind;
+
+PauseObjection AskSockets(const IdleServer& server, SocketKind counted) {
   for (const auto read : {endpoint::ReadUnixSockets, endpoint::ReadTcpSockets}) {
     for (const endpoint::ServerSocket& socket : read(server.pid)) {
       const std::string bypass = socket.kind == counted ? DescribeBypass(server, socket) : "";
       if (bypass.empty()) continue;
-      if (server.is_clone)
+      if (counted == SocketKind::kAccepted)
         return process::Problem{"", "it has a client at its " + bypass, "close that connection"};
       return process::Problem{"", absl::StrCat("clients of its ", bypass, " could not wake it"),
                               "remove the setting that opens it"};
@@ -111,7 +115,8 @@ absl::StatusOr<PauseObjection> AskServer(const IdleServer& server, const Primary
 }
 
 PauseObjection FindPauseObjection(const IdleServer& server) {
-  if (PauseObjection objection = AskSockets(server)) return objection;
+  const SocketKind counted = server.is_clone ? SocketKind::kAccepted : SocketKind::kListening;
+  if (PauseObjection objection = AskSockets(server, counted)) return objection;
   absl::StatusOr<PauseObjection> response;
   for (const PrimaryAccess& login : server.logins) {
     response = AskServer(server, login);
@@ -124,13 +129,37 @@ PauseObjection FindPauseObjection(const IdleServer& server) {
                                                  : process::Command({"logs", server.volume})};
 }
 
+absl::StatusOr<bool> IsDueToExpire(const control::Connections& cluster, const IdleServer& server) {
+  using servers::BranchExpiry;
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  ASSIGN_OR_RETURN(const compute::VolumeEntry branch, engine->Find(server.volume));
+  if (!BranchExpiry::OverrulesServer(branch.policy, {}, server.unused_for)) return false;
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
+  ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
+  BranchExpiry::Facts facts;
+  for (const control::JobStatus& job : jobs) facts.has_job |= job.id.volume == branch.name;
+  for (const compute::VolumeEntry& volume : volumes)
+    facts.has_child |= volume.policy.IsCloneOf(branch.name, branch.policy);
+  return BranchExpiry::OverrulesServer(branch.policy, facts, server.unused_for);
+}
+
 }  // namespace
 
-absl::Status CheckMayPause(const IdleServer& server) {
+absl::Status CheckMayPause(const control::Connections& cluster, const IdleServer& server) {
   PauseObjection objection = FindPauseObjection(server);
   if (!objection) return absl::OkStatus();
   objection->what = absl::StrCat(server.engine, " on volume ", server.volume, " stays awake");
-  return process::Failed(absl::StatusCode::kFailedPrecondition, *objection);
+  if (AskSockets(server, SocketKind::kAccepted))
+    return process::Failed(absl::StatusCode::kAborted, *objection);
+  const absl::StatusOr<bool> is_due = IsDueToExpire(cluster, server);
+  if (!is_due.ok()) absl::StrAppend(&objection->why, "; its expiry cannot be read now");
+  if (!is_due.value_or(false))
+    return process::Failed(absl::StatusCode::kFailedPrecondition, *objection);
+  const std::string line = absl::StrCat("volume ", server.volume,
+                                        " pauses so that it can expire, although ", objection->why);
+  std::fputs((process::LogLine("endpoint", line) + "\n").c_str(), stderr);
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::launcher

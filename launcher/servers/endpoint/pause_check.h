@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "control/connections.h"
+#include "quorum/base/instant.h"
 #include "servers/replicas/replication.h"
 
 namespace hexad::launcher {
@@ -16,7 +18,8 @@ namespace hexad::launcher {
 struct IdleServer {
   std::string engine;
   std::string volume;
-  pid_t pid = 0;  // of its main process, on this machine
+  pid_t pid = 0;             // of its main process, on this machine
+  Duration unused_for = {};  // EndpointState::unused_for
   bool is_on_host = false;
   // It has its parent's addresses, and must still expire. So only their open connections count.
   bool is_clone = false;
@@ -24,7 +27,8 @@ struct IdleServer {
 };
 
 // OK if it may pause. Otherwise a Problem of why it stays awake, also if it could not be asked. It blocks,
-// and makes Redis save its changed settings.
-absl::Status CheckMayPause(const IdleServer& server);
+// and makes Redis save its changed settings. A branch that is due to expire pauses despite its objection.
+// The code is ABORTED if the server has a client that bypasses the endpoint, else FAILED_PRECONDITION.
+absl::Status CheckMayPause(const control::Connections& cluster, const IdleServer& server);
 
 }  // namespace hexad::launcher

@@ -38,8 +38,10 @@ absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
                                       absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
 }
 
-absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& server, pid_t pid) {
-  IdleServer idle{.engine = server.spec.engine, .volume = server.volume, .pid = pid};
+absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& server, pid_t pid,
+                                      Duration unused_for) {
+  IdleServer idle{
+      .engine = server.spec.engine, .volume = server.volume, .pid = pid, .unused_for = unused_for};
   const std::string recipe_dir = dir.server_folder(server.volume) + "/recipe";
   std::string timeline;
   std::ifstream(recipe_dir + "/lineage") >> timeline >> std::boolalpha >> idle.is_clone;
@@ -48,7 +50,7 @@ absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& 
         {.port = server.spec.server_port(), .user = kPauseAccount, .password = *own});
   }
   ASSIGN_OR_RETURN(idle.logins.emplace_back(), LocalPrimaryAccess(dir, server));
-  return CheckMayPause(idle);
+  return CheckMayPause(ConnectionsOf(dir), idle);
 }
 
 }  // namespace
@@ -76,7 +78,7 @@ absl::Status WakeServer(const LocalCluster& local, const std::string& volume, Fi
 }
 
 absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
-                                         pid_t pid) {
+                                         pid_t pid, Duration unused_for) {
   const ClusterDir& dir = local.dir();
   FileLock lock = AwakeLock(dir, volume);
   ASSIGN_OR_RETURN(const bool is_locked, lock.TryAcquire());
@@ -85,7 +87,7 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
   if (server.spec.stopped || server.spec.endpoint.pause_after_ms == 0) return PauseOutcome();
   if (!IsPaused(dir, volume)) {
     if (pid == 0) return PauseOutcome();
-    const absl::Status objection = CheckLocalServerMayPause(dir, server, pid);
+    const absl::Status objection = CheckLocalServerMayPause(dir, server, pid, unused_for);
     if (!objection.ok()) return PauseOutcome{.objection = objection};
   }
   absl::Status done = process::WriteFileAtomically(PauseMarker(dir, volume), "");

@@ -10,6 +10,7 @@
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "quorum/base/instant.h"
 
 namespace hexad::launcher {
 
@@ -31,7 +32,7 @@ struct PauseOutcome {
 // Stops the server, its replicas and supervisors, unless a command keeps it awake, it is no longer
 // meant to pause, or it objects. `pid` is the server's. If that is 0, only a begun pause continues.
 absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
-                                         pid_t pid);
+                                         pid_t pid, Duration unused_for);
 
 // Returns once the endpoint has closed the volume's ports, and will start nothing for it.
 // REQUIRES: its saved spec is stopped.

@@ -30,17 +30,19 @@ process::Millis PeerPollInterval(bool is_changing, bool has_clients) {
   return process::Millis(has_clients ? 500 : 1'000);
 }
 
-absl::Status CheckHostServerMayPause(const CandidateOptions& options, const std::string& engine,
-                                     const OwnServer& own) {
+absl::Status CheckHostServerMayPause(const CandidateOptions& options,
+                                     const control::Connections& nodes, const std::string& engine,
+                                     const OwnServer& own, Duration unused_for) {
   if (own.pids.size() < 2) return absl::UnavailableError("its process is unknown");
   ASSIGN_OR_RETURN(PrimaryAccess login, WithHostLogin({.port = own.port}, options.secrets_dir));
   login.login_help = "a restart gives it the cluster's password again: " +
                      process::Command({"restart", options.volume});
-  return CheckMayPause({.engine = engine,
-                        .volume = options.volume,
-                        .pid = own.pids[1],
-                        .is_on_host = true,
-                        .logins = {login}});
+  return CheckMayPause(nodes, {.engine = engine,
+                               .volume = options.volume,
+                               .pid = own.pids[1],
+                               .unused_for = unused_for,
+                               .is_on_host = true,
+                               .logins = {login}});
 }
 
 }  // namespace
@@ -185,13 +187,17 @@ bool HostEndpoint::StepPause(const control::ServerSpec& spec, const OwnServer& o
   if (!pause_check_.valid()) {
     if (is_idle && own.is_ready && !has_passed_check_) {
       checked_epoch_ = own.epoch;
-      pause_check_ =
-          std::async(std::launch::async, CheckHostServerMayPause, options_, spec.engine, own);
+      pause_check_ = std::async(std::launch::async, CheckHostServerMayPause, options_, nodes_,
+                                spec.engine, own, endpoint_->state().unused_for);
     }
   } else if (pause_check_.wait_for(process::Millis(0)) == std::future_status::ready) {
     objection_ = pause_check_.get();
     has_passed_check_ = is_idle && objection_.ok() && own.epoch == checked_epoch_;
-    if (is_idle && !has_passed_check_) endpoint_->NoteRunning();
+    if (is_idle && absl::IsFailedPrecondition(objection_)) {
+      endpoint_->NoteObjection();
+    } else if (is_idle && !has_passed_check_) {
+      endpoint_->NoteRunning();
+    }
   }
   if (!own.is_ready || spec.endpoint.pause_after_ms == 0) objection_ = absl::OkStatus();
   return has_passed_check_;

@@ -32,6 +32,12 @@ class Hosts(HostedTest, PausingTest):
         if os.geteuid() == 0:
             self.check_that_the_server_takes_its_files_from_nobody(served)
 
+    def test_expiry(self) -> None:
+        self.hexad("up")
+        self.start_managers()
+        self.spawn(HOSTS[0], "hexad", "writer", "runner", "--name", HOSTS[0], "--state-dir", self.scratch / "runner")
+        self.check_that_a_branch_expires_despite_its_objection()
+
     def check_that_the_server_takes_its_files_from_nobody(self, served: Any) -> None:
         """Release 0.3.0 ran it as nobody if its package had created no user."""
         def on_volume(*words: str) -> str:

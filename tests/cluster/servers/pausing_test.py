@@ -32,6 +32,18 @@ class PausingTest(SupervisedTest):
         self.hexad("restart", served["volume"])
         self.await_pause(served["volume"])
 
+    def check_that_a_branch_expires_despite_its_objection(self) -> None:
+        rows = "CREATE DATABASE m; CREATE TABLE m.t ENGINE=MEMORY SELECT 1 n"
+        branches = {name: self.json("clone", "mariadb", name, "--serve", "--pause-after", "1h")
+                    for name in ("kept", "due")}
+        self.hexad("volume", "protect", "kept")
+        for name, served in branches.items():
+            ask(served, rows)
+            self.hexad("mariadb", name, "--pause-after", "1s")
+            self.hexad("clone", "mariadb", name, "--if-missing", "--expire", "3s")
+        self.wait_for("an expiry", lambda: "due" not in {one["name"] for one in self.json("volume", "list")["volumes"]})
+        self.assertEqual(ask(branches["kept"], "SELECT n FROM m.t"), "1")
+
     def check_with_a_password(self, served: Any) -> None:
         ask(served, "ALTER USER root@localhost IDENTIFIED BY 'secret'")
         self.check_mysql_family({**served, "connect": "MYSQL_PWD=secret " + served["connect"]})
@@ -82,6 +94,11 @@ class Local(PausingTest):
         output = self.hexad("postgres", "--", "-h", "0.0.0.0")
         self.assertIn(f"other machines must use port {query(port, 'SELECT inet_server_port()')}", output)
         self.await_objection("for other machines")
+
+    def test_expiry(self) -> None:
+        self.start()
+        self.hexad("mariadb")
+        self.check_that_a_branch_expires_despite_its_objection()
 
     def test_pg_cron(self) -> None:
         self.start()

@@ -53,6 +53,39 @@ TEST(EndpointRouter, ReadersLeaveTheWriterOnceAReplicaIsBack) {
   router.CheckInvariants();
 }
 
+TEST(EndpointRouter, TheTimeWithoutAClientAddsUpAcrossObjections) {
+  constexpr Duration kIdle = Duration::Seconds(5);
+  Router router({});
+  router.SetPauseAfter(kIdle);
+  router.Offer(kWriterIndex, 1);
+  Instant now;
+  const auto unused_at_next_pause = [&] {
+    router.Step(now);
+    now = router.NextDeadline();
+    router.Step(now);
+    router.Step(now);
+    EXPECT_EQ(router.activity(), Activity::kPausing);
+    return router.state().unused_for;
+  };
+  EXPECT_EQ(unused_at_next_pause(), kIdle);
+  router.NoteObjection();
+  EXPECT_EQ(unused_at_next_pause(), kIdle + kIdle);
+
+  ASSERT_TRUE(router.Arrive(1, Route::kWriter, true, now));  // during the check
+  router.Leave(1);
+  router.NoteObjection();
+  EXPECT_EQ(unused_at_next_pause(), kIdle);
+
+  router.NoteRunning();
+  EXPECT_EQ(unused_at_next_pause(), kIdle);
+
+  router.NoteObjection();
+  router.SetPauseAfter(Duration());  // a replica on another host has a client
+  router.Step(now);
+  router.SetPauseAfter(kIdle);
+  EXPECT_EQ(unused_at_next_pause(), kIdle);
+}
+
 TEST(EndpointRouter, AWithdrawnReplicaDrainsAndTheWriterKeepsItsSessions) {
   Router router({});
   router.SetDrainTimeout(Duration::Seconds(5));

@@ -60,5 +60,20 @@ TEST(DeletionGuards, AReaderUsesABranchAndAPossibleOneKeepsIt) {
   EXPECT_EQ(judge(kClear, 112), Verdict::kDrop);
 }
 
+TEST(DeletionGuards, AServerIsOverruledOnlyIfNothingElseKeepsItsBranch) {
+  constexpr Duration kPeriod = Duration::Seconds(10);
+  const compute::VolumePolicy expires{.expire_ms = kPeriod.millis()};
+  EXPECT_TRUE(BranchExpiry::OverrulesServer(expires, {}, kPeriod));
+  EXPECT_FALSE(BranchExpiry::OverrulesServer(expires, {}, kPeriod - Duration::Millis(1)));
+  EXPECT_FALSE(BranchExpiry::OverrulesServer({}, {}, kPeriod));
+  EXPECT_FALSE(
+      BranchExpiry::OverrulesServer({.is_protected = true, .expire_ms = 1'000}, {}, kPeriod));
+  for (const BranchExpiry::Facts facts :
+       {BranchExpiry::Facts{.has_client = true}, BranchExpiry::Facts{.has_job = true},
+        BranchExpiry::Facts{.has_child = true}}) {
+    EXPECT_FALSE(BranchExpiry::OverrulesServer(expires, facts, kPeriod));
+  }
+}
+
 }  // namespace
 }  // namespace hexad::servers
