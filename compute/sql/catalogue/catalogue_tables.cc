@@ -78,7 +78,8 @@ constexpr char kAttribute[] =
     "select s.rowid + 16384, a.name, pg_declared_type(a.type), -1, -1, a.cid + 1, 0,"
     " pg_declared_modifier(a.type), 'p', '', a.\"notnull\" or a.pk > 0, "
     " a.dflt_value is not null and not " ROWID ", iif(" COUNTS
-    ", iif(a.dflt_value = '''always''', 'a', 'd'), ''), iif(a.hidden in (2, 3), 's', ''), 0, 1, 0, "
+    ", iif(a.dflt_value glob '''always*', 'a', 'd'), ''), iif(a.hidden in (2, 3), 's', ''), 0, 1, "
+    "0, "
     "0, null, null,"
     " iif(" ROWID
     ", null, a.dflt_value) from sqlite_schema s, pragma_table_xinfo(s.name) a"

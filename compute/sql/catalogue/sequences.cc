@@ -11,6 +11,7 @@
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/values/function_values.h"
+#include "compute/sql/values/types.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -81,6 +82,10 @@ void NextId(sqlite3_context* context, int, sqlite3_value** values) {
     sequence = read.get();
   }
   const int64_t id = Given::InThisProcess().Next(database + "/" + sequence->made, sequence->last);
+  if (const int64_t largest = sqlite3_value_int64(values[1]); id > largest) {
+    return GiveError(context, absl::StrCat("nextval: reached maximum value of the sequence of \"",
+                                           table, "\" (", largest, ")"));
+  }
   if (id > sequence->last) {
     sequence->last = id + kWrittenAhead - 1;
     const char* const write = "insert or replace into hexad_sequence values (?, ?, ?)";
@@ -94,9 +99,15 @@ void NextId(sqlite3_context* context, int, sqlite3_value** values) {
                       [](void* old) { delete static_cast<Sequence*>(old); });
 }
 
-constexpr std::array kFunctions = {SqlFunction{"pg_next_id", 1, NextId, 0}};
+constexpr std::array kFunctions = {SqlFunction{"pg_next_id", 2, NextId, 0}};
 
 }  // namespace
+
+int64_t LargestId(uint32_t type) {
+  if (type == kInt2) return INT16_MAX;
+  if (type == kInt4) return INT32_MAX;
+  return type == kInt8 ? INT64_MAX : 0;
+}
 
 std::string StartSequence(std::string_view table) {
   return absl::StrCat("insert or replace into hexad_sequence values (", QuotedText(table),

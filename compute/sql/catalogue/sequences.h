@@ -10,6 +10,7 @@
 // highest id.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,8 @@ inline constexpr char kSequenceTable[] = "hexad_sequence";
 inline constexpr char kMakeSequences[] =
     "create table if not exists hexad_sequence(name text primary key collate nocase, made text,"
     " last integer) without rowid";
+// 0 for a type that cannot count.
+int64_t LargestId(uint32_t type);
 // What runs before `table` is made, or starts again: its ids begin with 1.
 std::string StartSequence(std::string_view table);
 // What runs before a table gets another name.

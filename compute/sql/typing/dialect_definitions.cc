@@ -133,16 +133,23 @@ class Definition {
       if (IsRowid(type, begin, end, table)) statement_.PutAfter(type.end - 1, kGivenId);
       return std::nullopt;
     }
+    const PgType* const counted = type.array ? nullptr : FindPgType(type.name);
+    if (counted == nullptr || LargestId(counted->oid) == 0) {
+      return Report{.sqlstate = "22023",
+                    .message = "identity column type must be smallint, integer, or bigint",
+                    .hint = {}};
+    }
     if (!IsPrimaryKey(begin, end, table)) return CountsElsewhere();
     if (!counts_) translation_.before.push_back(kMakeSequences);
     counts_ = true;
     const bool always = identity < end && Is(identity + 1, "ALWAYS");
-    ReplaceType(begin + 1, type.end, absl::StrCat("INTEGER", always ? kNeverGivenId : ""));
+    ReplaceType(begin + 1, type.end,
+                "INTEGER" + DefaultOfIds(always ? Ids::kOnlyCounted : Ids::kCounted, counted->oid));
     if (identity < end) {
       size_t after = identity;
       while (!Is(after, "IDENTITY")) ++after;
       ++after;
-      if (Opens(after) && !CountsFromOne(after)) {
+      if (Opens(after) && !CountsFromOne(after, LargestId(counted->oid))) {
         return NotSupported("an identity with another start, increment or range",
                             "ids count up from 1: leave out the sequence's options");
       }
@@ -153,11 +160,10 @@ class Definition {
   }
 
   // (START WITH 1 INCREMENT BY 1 MAXVALUE 2147483647 CACHE 20)
-  bool CountsFromOne(size_t open) const {
-    constexpr size_t kDigitsOfInt4 = 10;
+  bool CountsFromOne(size_t open, int64_t largest) const {
     for (size_t i = open + 1; i < statement_.Matching(open); ++i) {
       const Token& token = statement_[i];
-      const bool usual = Is(i - 1, "MAXVALUE") ? token.text.size() >= kDigitsOfInt4
+      const bool usual = Is(i - 1, "MAXVALUE") ? token.text == std::to_string(largest)
                                                : token.text == "1" || Is(i - 1, "CACHE");
       if (token.Is("-") || (token.kind == TokenKind::kNumber && !usual)) return false;
     }
@@ -243,7 +249,7 @@ class Definition {
       const auto constant = ConstantDefault(statement_, i + 1);
       if (!Is(i, "DEFAULT") || !(constant || literal.text.starts_with('\''))) continue;
       const bool alone = i + 2 == end || statement_[i + 2].kind == TokenKind::kWord;
-      if (checked && alone && !std::string_view(kNeverGivenId).ends_with(literal.text)) {
+      if (checked && alone && !(type == "integer" && IsDefaultOfIds(literal.text))) {
         if (auto refusal = LiteralError(known->oid, Unquoted(literal.text))) return refusal;
       }
       translation_.needs_zone |=

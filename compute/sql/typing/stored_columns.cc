@@ -1,5 +1,7 @@
 #include "compute/sql/typing/stored_columns.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -20,6 +22,22 @@ struct Declared {
   bool is_key = false;
   bool hidden = false;
 };
+
+struct IdMark {
+  std::string_view literal;
+  Ids ids;
+  uint32_t type;
+};
+constexpr std::array kIdMarks = {IdMark{"'int2'", Ids::kCounted, kInt2},
+                                 IdMark{"'int4'", Ids::kCounted, kInt4},
+                                 IdMark{"'always int2'", Ids::kOnlyCounted, kInt2},
+                                 IdMark{"'always int4'", Ids::kOnlyCounted, kInt4},
+                                 IdMark{"'always'", Ids::kOnlyCounted, kInt8}};
+
+IdMark IdMarkOf(std::string_view literal) {
+  const auto* found = std::ranges::find(kIdMarks, literal, &IdMark::literal);
+  return found == kIdMarks.end() ? IdMark{"", Ids::kCounted, kInt8} : *found;
+}
 
 std::string TextAt(sqlite3_stmt* row, int column) {
   return std::string(TextOf(sqlite3_column_value(row, column)));
@@ -70,22 +88,31 @@ bool HasRowid(sqlite3* db, const std::string& table) {
                                        nullptr, nullptr, nullptr) == SQLITE_OK;
 }
 
-// The key that is the rowid: its type says nothing of how large it may be, as a bigserial has the
-// same.
+// The key that is the rowid: its type is always INTEGER, so its default says how large it may be.
 void FindIds(sqlite3* db, const std::string& table, StoredColumn& key) {
   if (!HasRowid(db, table)) return;
-  const std::string otherwise = absl::AsciiStrToUpper(key.otherwise.value_or(""));
+  const std::string otherwise = absl::AsciiStrToLower(key.otherwise.value_or(""));
   key.otherwise.reset();
-  if (otherwise == "NULL") return;
-  key.kept.type = kInt8;
+  if (otherwise == "null") return;
+  const IdMark mark = IdMarkOf(otherwise);
+  key.kept.type = mark.type;
   if (IsAutoincrement(db, table, key.name)) {
     key.is_key = false;
   } else {
-    key.ids = otherwise == "'ALWAYS'" ? Ids::kOnlyCounted : Ids::kCounted;
+    key.ids = mark.ids;
   }
 }
 
 }  // namespace
+
+std::string DefaultOfIds(Ids ids, uint32_t type) {
+  for (const IdMark& mark : kIdMarks) {
+    if (mark.ids == ids && mark.type == type) return " DEFAULT " + std::string(mark.literal);
+  }
+  return "";
+}
+
+bool IsDefaultOfIds(std::string_view literal) { return !IdMarkOf(literal).literal.empty(); }
 
 std::vector<StoredColumn> StoredColumnsOf(SqlConnection& connection, const std::string& table) {
   const bool has_snapshot =

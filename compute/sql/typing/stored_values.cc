@@ -329,7 +329,7 @@ std::optional<std::string> StoredValues::OfLeftOut(const StoredColumn& column) {
     if (!connection_.DeclaredType(kSequenceTable, "last").has_value()) {
       before_.emplace_back(kMakeSequences);
     }
-    return absl::StrCat("pg_next_id(", QuotedText(table_), ")");
+    return absl::StrCat("pg_next_id(", QuotedText(table_), ", ", LargestId(column.kept.type), ")");
   }
   const CallsAround calls = CallsFor(column, /*halves_to_even=*/false);
   if (!column.otherwise.has_value()) {

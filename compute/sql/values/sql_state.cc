@@ -78,6 +78,7 @@ constexpr std::array kOfText = {
     Pair{"invalid regular expression", "2201B"},
     Pair{"field value out of range", "22008"},
     Pair{"out of range", "22003"},
+    Pair{"reached maximum value of", "2200H"},
     Pair{"division by zero", "22012"},
     Pair{"unrecognized configuration parameter", "42704"},
     Pair{"is not supported", "0A000"},

@@ -100,13 +100,14 @@ TEST(DialectTest, ExpressionsAreTranslated) {
 
 TEST(DialectTest, DefinitionsAreTranslated) {
   const std::vector<Pair> pairs = {
-      {"create table t(id serial primary key)", "create table t(id INTEGER primary key)"},
+      {"create table t(id serial primary key)",
+       "create table t(id INTEGER DEFAULT 'int4' primary key)"},
       {"create table t(id integer primary key)",
        "create table t(id integer DEFAULT NULL primary key)"},
       {"create table public.t(id bigserial, a int, primary key (id))",
        "create table t(id INTEGER, a int, primary key (id))"},
       {"create table t(id int generated always as identity (start 1) primary key)",
-       "create table t(id INTEGER DEFAULT 'always'         primary key)"},
+       "create table t(id INTEGER DEFAULT 'always int4'         primary key)"},
       {"create table t(a text default now())", "create table t(a text default (  now()))"},
       {"create table t(a text default 'x'::varchar not null)",
        "create table t(a text default ( CAST('x' AS TEXT)  )not null)"},
