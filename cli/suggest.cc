@@ -74,8 +74,9 @@ std::string SubcommandFor(const std::string& parent, const std::string& word) {
 }
 
 std::string NearestFlag(const std::string& word, std::vector<std::string> flags) {
-  for (const char* risky : {"--force", "--unsafe", "--wipe", "--yes", "--insecure",
-                            "--ignore-protection", "--ignore-readers", "--ignore-backup"}) {
+  for (const char* risky :
+       {"--force", "--unsafe", "--wipe", "--yes", "--insecure", "--ignore-protection",
+        "--ignore-readers", "--ignore-backup", "--ignore-mirror"}) {
     std::erase(flags, risky);
   }
   return Nearest(word, flags);

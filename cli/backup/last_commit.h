@@ -8,7 +8,7 @@
 
 namespace hexad::cli {
 
-// The last commit that the backup must store; 0 if its volume is gone.
+// The last commit that the backup or mirror must have; 0 if its volume is gone.
 absl::StatusOr<Lsn> LastCommitOf(const launcher::JobCluster& cluster, const control::JobSpec& job);
 
 struct SeriesReach {

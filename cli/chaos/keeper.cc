@@ -84,7 +84,7 @@ bool KillDescendants() {
 // This also gives back the cluster's ports, and lets a database server free its shared memory.
 void WipeCluster(const std::string& directory) {
   const auto down = StartHexad({.argv = {"down", "--wipe", "--ignore-protection", "--ignore-backup",
-                                         "--dir", ClusterIn(directory)},
+                                         "--ignore-mirror", "--dir", ClusterIn(directory)},
                                 .output = std::string("/dev/null"),
                                 .errors_to_output = true});
   if (down.ok()) AwaitChild(*down, kTimeToStop);

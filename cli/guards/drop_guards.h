@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/guards/backup_guard.h"
+#include "cli/guards/mirror_guard.h"
 #include "compute/engine.h"
 #include "launcher/launcher.h"
 #include "servers/core/deletion_guards.h"
@@ -15,7 +16,7 @@ namespace hexad::cli {
 
 class DropGuards {
  public:
-  // Waits some seconds for a healthy backup, and disturbs no writer.
+  // Waits some seconds for a healthy backup or mirror, and disturbs no writer.
   static absl::StatusOr<DropGuards> Check(const launcher::Launcher& launcher,
                                           const compute::VolumeEntry& volume,
                                           servers::GuardOverrides overrides);
@@ -23,8 +24,8 @@ class DropGuards {
   static void Warn(const launcher::Launcher& launcher, const compute::VolumeEntry& volume,
                    servers::GuardOverrides overrides);
 
-  // A backup would lose whatever is committed after Check. So if there is one, this opens the volume for
-  // writing, and checks the backup again. Only `force` fences a live writer.
+  // A backup or mirror would lose whatever is committed after Check. So if there is one, this opens
+  // the volume for writing, and checks again. Only `force` fences a live writer.
   absl::Status KeepWritersOff(const launcher::Launcher& launcher, bool force);
   // Keep this object until the volume is dropped. The drop then has to ignore its writer.
   bool is_writer() const { return writer_ != nullptr; }
@@ -34,10 +35,11 @@ class DropGuards {
 
   absl::Status Ask(const launcher::Launcher& launcher, servers::GuardOverrides overrides,
                    bool waits);
-  absl::Status OpenAndCheckBackup(const launcher::Launcher& launcher, bool force);
+  absl::Status OpenForWriting(const launcher::Launcher& launcher, bool force);
 
   compute::VolumeEntry volume_;
   std::optional<BackupGuard> backup_;  // unless there is none, or it is ignored
+  std::optional<MirrorGuard> mirror_;  // likewise
   std::shared_ptr<compute::Volume> writer_;
 };
 

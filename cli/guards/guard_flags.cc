@@ -14,8 +14,10 @@ void AddGuardFlags(CLI::App& command, std::initializer_list<servers::Guard> guar
                    servers::GuardOverrides& overrides) {
   constexpr std::array kHelp = {"Delete protected volumes too",
                                 "Delete the data even if a snapshot mount or a program reads it",
-                                "Delete the data even if a backup lacks its last commits"};
-  const std::array values = {&overrides.protection, &overrides.readers, &overrides.backup};
+                                "Delete the data even if a backup lacks its last commits",
+                                "Delete the data even if a mirror lacks its last commits"};
+  const std::array values = {&overrides.protection, &overrides.readers, &overrides.backup,
+                             &overrides.mirror};
   for (const servers::Guard guard : guards) {
     const auto index = static_cast<size_t>(guard);
     command.add_flag(launcher::OverrideFlagOf(guard), *values.at(index), kHelp.at(index));

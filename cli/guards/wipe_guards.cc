@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/guards/backup_guard.h"
+#include "cli/guards/mirror_guard.h"
 #include "compute/repair/catalog.h"
 #include "control/jobs/job_codec.h"
 #include "control/volume_policy.h"
@@ -25,6 +26,14 @@ namespace {
 
 using RegisterValues = std::map<std::string, std::string>;
 
+bool HasOwnJob(const RegisterValues& values, const launcher::ClusterDir& dir,
+               const control::JobId& id) {
+  const auto stored = values.find(control::JobSpecKey(id));
+  if (stored == values.end() || stored->second.empty()) return false;
+  const auto job = control::DecodeJobSpec(id, stored->second);
+  return !job.ok() || !launcher::IsJobOfAnotherDirectory(dir, *job).value_or(false);
+}
+
 absl::StatusOr<GuardedVolumes> GuardedVolumesIn(const RegisterValues& values,
                                                 const launcher::ClusterDir& dir) {
   GuardedVolumes guarded;
@@ -34,12 +43,9 @@ absl::StatusOr<GuardedVolumes> GuardedVolumesIn(const RegisterValues& values,
     ASSIGN_OR_RETURN(const v1::NameValue wire, compute::ParseName(name, value));
     if (compute::IsFreeName(value, wire)) continue;
     if (compute::PolicyOf(wire).is_protected) guarded.protected_names.push_back(name);
-    const control::JobId id{control::JobKind::kBackup, name};
-    const auto stored = values.find(control::JobSpecKey(id));
-    if (stored == values.end() || stored->second.empty()) continue;
-    const auto job = control::DecodeJobSpec(id, stored->second);
-    if (!job.ok() || !launcher::IsJobOfAnotherDirectory(dir, *job).value_or(false))
+    if (HasOwnJob(values, dir, {control::JobKind::kBackup, name}))
       guarded.backed_up.push_back(name);
+    if (HasOwnJob(values, dir, {control::JobKind::kMirror, name})) guarded.mirrored.push_back(name);
   }
   return guarded;
 }
@@ -78,30 +84,34 @@ absl::Status CheckNoneProtected(const std::vector<std::string>& names) {
        "", "while the cluster runs: " + process::Command({"volume", "unprotect", names.front()})});
 }
 
-absl::Status CheckBackupOf(const launcher::Launcher& launcher, const std::string& name,
-                           bool dry_run) {
+// `Guard` is BackupGuard or MirrorGuard, and `kind` is that of its job.
+template <class Guard>
+absl::Status CheckCopyOf(const launcher::Launcher& launcher, control::JobKind kind,
+                         const std::string& name, bool dry_run) {
   const auto volume = control::FindVolume(launcher.cluster(), name);
   if (absl::IsNotFound(volume.status())) return absl::OkStatus();
-  auto backup = volume.ok() ? BackupGuard::Of(launcher, *volume) : volume.status();
-  if (!backup.ok()) {
-    const process::Problem cause = process::ProblemOf(backup.status());
-    return process::Failed(backup.status().code(), {"the backup of " + name + " cannot be checked",
-                                                    cause.what, cause.next});
+  auto guard = volume.ok() ? Guard::Of(launcher, *volume) : volume.status();
+  if (!guard.ok()) {
+    const process::Problem cause = process::ProblemOf(guard.status());
+    return process::Failed(guard.status().code(),
+                           {absl::StrCat("the ", NameOf(kind), " of ", name, " cannot be checked"),
+                            cause.what, cause.next});
   }
-  if (!backup->has_value()) return absl::OkStatus();
-  return dry_run ? (*backup)->Check() : (*backup)->CatchUpAndCheck();
+  if (!guard->has_value()) return absl::OkStatus();
+  return dry_run ? (*guard)->Check() : (*guard)->CatchUpAndCheck();
 }
 
-// Each check can take many seconds, so it stops at the first failure. The flag overrides all backups, so
+// Each check can take many seconds, so it stops at the first failure. The flag overrides all of them, so
 // the error names the remaining ones.
-absl::Status CheckBackupsOf(const launcher::Launcher& launcher, std::span<const std::string> names,
-                            bool dry_run) {
+template <class Guard>
+absl::Status CheckCopiesOf(const launcher::Launcher& launcher, control::JobKind kind,
+                           std::span<const std::string> names, bool dry_run) {
   for (; !names.empty(); names = names.subspan(1)) {
-    absl::Status checked = CheckBackupOf(launcher, names.front(), dry_run);
+    absl::Status checked = CheckCopyOf<Guard>(launcher, kind, names.front(), dry_run);
     if (checked.ok()) continue;
     if (names.size() == 1 || absl::IsCancelled(checked)) return checked;
     process::Problem story = process::ProblemOf(checked);
-    absl::StrAppend(&story.why, "; the backups of ", ShortList(names.subspan(1)),
+    absl::StrAppend(&story.why, "; the ", NameOf(kind), "s of ", ShortList(names.subspan(1)),
                     " may lack commits too");
     return process::Failed(checked.code(), story);
   }
@@ -120,10 +130,11 @@ absl::StatusOr<GuardedVolumes> AskNodesForGuards(const launcher::Launcher& launc
   ASSIGN_OR_RETURN(const auto calls, launcher.cluster().ConnectNodes());
   compute::RegisterClient registers(calls);
   ASSIGN_OR_RETURN(RegisterValues values, registers.ReadAll(compute::kNamePrefix, kTimeout));
-  ASSIGN_OR_RETURN(
-      RegisterValues jobs,
-      registers.ReadAll(control::JobSpecKey({control::JobKind::kBackup, ""}), kTimeout));
-  values.merge(jobs);
+  for (const control::JobKind kind : {control::JobKind::kBackup, control::JobKind::kMirror}) {
+    ASSIGN_OR_RETURN(RegisterValues jobs,
+                     registers.ReadAll(control::JobSpecKey({kind, ""}), kTimeout));
+    values.merge(jobs);
+  }
   return GuardedVolumesIn(values, launcher.dir());
 }
 
@@ -163,10 +174,18 @@ absl::StatusOr<GuardedVolumes> FindGuardedVolumes(const launcher::Launcher& laun
 absl::Status AskWipeGuards(const launcher::Launcher& launcher, const std::string& what,
                            const absl::StatusOr<GuardedVolumes>& guarded,
                            servers::GuardOverrides overrides, bool dry_run) {
-  launcher::GuardChecks checks{guarded.status(), absl::OkStatus(), guarded.status()};
+  launcher::GuardChecks checks{guarded.status(), absl::OkStatus(), guarded.status(),
+                               guarded.status()};
   if (guarded.ok()) {
     checks.protection = CheckNoneProtected(guarded->protected_names);
-    if (!overrides.backup) checks.backup = CheckBackupsOf(launcher, guarded->backed_up, dry_run);
+    if (!overrides.backup) {
+      checks.backup = CheckCopiesOf<BackupGuard>(launcher, control::JobKind::kBackup,
+                                                 guarded->backed_up, dry_run);
+    }
+    if (!overrides.mirror) {
+      checks.mirror = CheckCopiesOf<MirrorGuard>(launcher, control::JobKind::kMirror,
+                                                 guarded->mirrored, dry_run);
+    }
   }
   return launcher::RefuseIfGuarded(what, checks, overrides);
 }

@@ -17,6 +17,7 @@ namespace hexad::cli {
 struct GuardedVolumes {
   std::vector<std::string> protected_names;
   std::vector<std::string> backed_up;  // by this directory, or their jobs are damaged
+  std::vector<std::string> mirrored;   // likewise, in either direction
 };
 
 // UNAVAILABLE without a quorum.
@@ -27,8 +28,8 @@ absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& lau
 // The first, or else the second.
 absl::StatusOr<GuardedVolumes> FindGuardedVolumes(const launcher::Launcher& launcher);
 
-// The refusal begins with `what`. A backup can be checked only while the nodes run. A dry run does not
-// wait for one.
+// The refusal begins with `what`. A backup or mirror can be checked only while the nodes run. A dry
+// run does not wait for one.
 absl::Status AskWipeGuards(const launcher::Launcher& launcher, const std::string& what,
                            const absl::StatusOr<GuardedVolumes>& guarded,
                            servers::GuardOverrides overrides, bool dry_run = false);

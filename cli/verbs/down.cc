@@ -66,7 +66,8 @@ absl::Status StopStorage(launcher::Launcher& launcher) {
   return launcher.StopStrays();
 }
 
-// It starts what the backups need to catch up and to be checked. REQUIRES: the writers are stopped.
+// It starts what backups and mirrors need to catch up and to be checked.
+// REQUIRES: the writers are stopped.
 absl::Status CheckMayWipe(launcher::Launcher& launcher, servers::GuardOverrides overrides) {
   auto guarded = AskNodesForGuards(launcher);
   const bool has_quorum = guarded.ok();
@@ -74,11 +75,13 @@ absl::Status CheckMayWipe(launcher::Launcher& launcher, servers::GuardOverrides 
     RETURN_IF_ERROR(StopStorage(launcher));
     guarded = ReadGuardsFromDisks(launcher);
   }
-  if (guarded.ok() && !guarded->backed_up.empty() && !overrides.backup) {
-    launcher.options().say("checking that the backups have the last commits");
+  const bool has_backups = guarded.ok() && !guarded->backed_up.empty() && !overrides.backup;
+  if (has_backups || (guarded.ok() && !guarded->mirrored.empty() && !overrides.mirror)) {
+    launcher.options().say(std::string("checking that the ") +
+                           (has_backups ? "backups" : "mirrors") + " have the last commits");
     absl::Status started =
         has_quorum ? absl::OkStatus() : launcher.StartEach(StorageNodesOf(launcher));
-    if (started.ok()) started = launcher.StartEach({launcher::kRunner});
+    if (started.ok() && has_backups) started = launcher.StartEach({launcher::kRunner});
     if (absl::IsCancelled(started)) return started;
     if (!started.ok()) launcher.options().say(std::string(started.message()));
   }
@@ -174,7 +177,9 @@ void AddDown(CLI::App& app, Session& session) {
   verb->add_flag("--wipe", options->wipe, "Also delete the data, logs and port assignments");
   verb->add_flag("--dry-run", options->dry_run,
                  "Show what would be stopped and deleted; change nothing");
-  AddGuardFlags(*verb, {servers::Guard::kProtection, servers::Guard::kBackup}, options->overrides);
+  AddGuardFlags(*verb,
+                {servers::Guard::kProtection, servers::Guard::kBackup, servers::Guard::kMirror},
+                options->overrides);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunDown(session, *options); };
   });

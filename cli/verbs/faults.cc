@@ -254,7 +254,9 @@ void AddWipe(CLI::App& app, Session& session) {
   AddRepairFlags(*verb, *flags,
                  "Proceed even if a volume or the cluster metadata would lose quorum");
   auto overrides = std::make_shared<servers::GuardOverrides>();
-  AddGuardFlags(*verb, {servers::Guard::kProtection, servers::Guard::kBackup}, *overrides);
+  AddGuardFlags(*verb,
+                {servers::Guard::kProtection, servers::Guard::kBackup, servers::Guard::kMirror},
+                *overrides);
   verb->callback([&session, target, flags, overrides] {
     session.run = [&session, target, flags, overrides] {
       return RunWipe(session, *target, *flags, *overrides);

@@ -214,7 +214,7 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
   RETURN_IF_ERROR(launcher::CheckIsNoShard(launcher, options.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindGroup(launcher, options.name));
   ASSIGN_OR_RETURN(const auto volumes, FindAllToDrop(launcher, options.name, group));
-  // No shard is disturbed until all guards are clear, and none is dropped until all backups are final.
+  // No shard is disturbed until all guards are clear, and none is dropped until all copies are final.
   std::map<std::string, PlannedDrop> drops;
   for (const auto& [name, volume] : volumes) {
     if (options.dry_run) {
@@ -267,7 +267,8 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
           ->excludes(name);
   drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
-  AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup}, options->overrides);
+  AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup, servers::Guard::kMirror},
+                options->overrides);
   drop->callback([&session, options, name, timeline] {
     if (name->empty() && timeline->empty()) throw CLI::RequiredError("NAME");
     const auto run = name->empty() ? RunDropTimeline : RunDropByName;

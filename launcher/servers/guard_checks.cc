@@ -79,15 +79,16 @@ servers::GuardState GuardStateOf(const absl::Status& check) {
 }
 
 const char* OverrideFlagOf(servers::Guard guard) {
-  constexpr std::array kFlags = {"--ignore-protection", "--ignore-readers", "--ignore-backup"};
+  constexpr std::array kFlags = {"--ignore-protection", "--ignore-readers", "--ignore-backup",
+                                 "--ignore-mirror"};
   return kFlags.at(static_cast<size_t>(guard));
 }
 
 absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,
                              servers::GuardOverrides overrides) {
   const servers::DeletionFacts facts{GuardStateOf(checks.protection), GuardStateOf(checks.readers),
-                                     GuardStateOf(checks.backup)};
-  const std::array by_guard = {&checks.protection, &checks.readers, &checks.backup};
+                                     GuardStateOf(checks.backup), GuardStateOf(checks.mirror)};
+  const std::array by_guard = {&checks.protection, &checks.readers, &checks.backup, &checks.mirror};
   std::vector<std::string> reasons;
   std::vector<std::string> steps;
   std::string flags;

@@ -45,6 +45,7 @@ struct GuardChecks {
   absl::Status protection;
   absl::Status readers;
   absl::Status backup;
+  absl::Status mirror;
 };
 // The refusal begins with `what`, and names each guard that blocks, and its flag.
 absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,

@@ -12,8 +12,9 @@ bool IsKept(const compute::VolumePolicy& policy, BranchExpiry::Facts facts) {
   const auto state = [](bool objects) {
     return objects ? GuardState::kObjects : GuardState::kClear;
   };
-  // Nobody is there to see a backup end, so any job keeps the branch.
-  const DeletionFacts guards{state(policy.is_protected), facts.readers, state(facts.has_job)};
+  // Nobody is there to see a backup end, so any job keeps the branch, also a mirror.
+  const DeletionFacts guards{state(policy.is_protected), facts.readers, state(facts.has_job),
+                             GuardState::kClear};
   return !BlockingGuards(guards, {}).empty() || facts.has_child;
 }
 

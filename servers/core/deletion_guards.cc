@@ -13,6 +13,7 @@ std::vector<Guard> BlockingGuards(const DeletionFacts& facts, GuardOverrides ove
   ask(Guard::kProtection, facts.protection, overrides.protection);
   ask(Guard::kReaders, facts.readers, overrides.readers);
   ask(Guard::kBackup, facts.backup, overrides.backup);
+  ask(Guard::kMirror, facts.mirror, overrides.mirror);
   return blocking;
 }
 

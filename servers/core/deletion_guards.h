@@ -14,6 +14,7 @@ enum class Guard : uint8_t {
   kProtection,  // `hexad volume protect`
   kReaders,     // a snapshot mount or a program reads the volume
   kBackup,      // its backup cannot restore the last commit
+  kMirror,      // one of its mirrors lacks the last commit
 };
 
 enum class GuardState : uint8_t {
@@ -26,6 +27,7 @@ struct DeletionFacts {
   GuardState protection = GuardState::kUnknown;
   GuardState readers = GuardState::kUnknown;
   GuardState backup = GuardState::kUnknown;
+  GuardState mirror = GuardState::kUnknown;
 };
 
 // The guards that the user has overridden.
@@ -33,6 +35,7 @@ struct GuardOverrides {
   bool protection = false;
   bool readers = false;
   bool backup = false;
+  bool mirror = false;
 };
 
 // The data may be deleted if there is none. In the order of Guard.

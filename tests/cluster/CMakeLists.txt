@@ -132,7 +132,8 @@ set(slow_tests
     healing.mount_points_test healing.recover_test healing.replace_all_test
     healing.restores_test healing.returns_test healing.value_files_test healing.writers_test
     jobs.runner_test
-    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test mirror.takeover_test
+    mirror.commands_test mirror.guards_test mirror.hosts_test mirror.load_test mirror.postgres_test
+    mirror.takeover_test
     monitoring.prometheus_test
     mounts.files_test mounts.retention_test
     servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test

@@ -19,7 +19,7 @@ constexpr char kScript[] = R"(
 exec 3<&0
 (
   read -r word && exit 0
-  "$1" down --wipe --ignore-protection --ignore-backup --dir "$2"
+  "$1" down --wipe --ignore-protection --ignore-backup --ignore-mirror --dir "$2"
   rm -rf "$3"
 ) <&3 >/dev/null 2>&1 &
 )";

@@ -30,7 +30,8 @@ ScratchFolder::ScratchFolder() {
 
 ScratchFolder::~ScratchFolder() {
   if (fs::exists(cluster() + "/cluster.json")) {
-    const Outcome down = Run({"down", "--wipe", "--ignore-protection", "--ignore-backup"});
+    const Outcome down =
+        Run({"down", "--wipe", "--ignore-protection", "--ignore-backup", "--ignore-mirror"});
     EXPECT_EQ(down.exit_code, 0) << down.Said();
   }
   std::error_code ignored;

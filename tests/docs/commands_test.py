@@ -31,7 +31,9 @@ exec 3<&0
 (
   read -r _
   for file in "$1"/work/*/cluster.json "$1"/work/.hexad/cluster.json; do
-    if [ -e "$file" ]; then "$0" down --wipe --ignore-protection --ignore-backup --dir "${file%/*}" >/dev/null; fi
+    if [ -e "$file" ]; then
+        "$0" down --wipe --ignore-protection --ignore-backup --ignore-mirror --dir "${file%/*}" >/dev/null
+    fi
   done
   rm -rf "$1"
 ) <&3 &

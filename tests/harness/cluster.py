@@ -9,7 +9,7 @@ from harness.commands import check
 
 # Takes the cluster down when this process ends, however it does. Benchmarks also run older releases, without the flags.
 GUARDIAN = """read line; exec >/dev/null 2>&1
-"$0" down --wipe --ignore-protection --ignore-backup --dir "$1" || exec "$0" down --wipe --dir "$1"
+"$0" down --wipe --ignore-protection --ignore-backup --ignore-mirror --dir "$1" || exec "$0" down --wipe --dir "$1"
 """
 
 

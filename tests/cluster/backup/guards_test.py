@@ -115,7 +115,7 @@ class GuardsTest(BackupCase):
         self.hexad("down")
         for node in self.directory.glob("data/*"):
             (node / "CURRENT").write_text("damaged")
-        self.assert_refused("--ignore-protection --ignore-backup", "down", "--wipe")
+        self.assert_refused("--ignore-protection --ignore-backup --ignore-mirror", "down", "--wipe")
         shutil.rmtree(self.directory / "data")
         self.hexad("down", "--wipe")
 

@@ -17,8 +17,8 @@ using enum GuardState;
 
 TEST(DeletionGuards, WhatWasNotCheckedBlocks) {
   EXPECT_THAT(BlockingGuards({}, {}),
-              ElementsAre(Guard::kProtection, Guard::kReaders, Guard::kBackup));
-  EXPECT_THAT(BlockingGuards({kClear, kClear, kClear}, {}), IsEmpty());
+              ElementsAre(Guard::kProtection, Guard::kReaders, Guard::kBackup, Guard::kMirror));
+  EXPECT_THAT(BlockingGuards({kClear, kClear, kClear, kClear}, {}), IsEmpty());
 }
 
 TEST(DeletionGuards, EachYieldsOnlyToItsOwnOverride) {
@@ -30,12 +30,13 @@ TEST(DeletionGuards, EachYieldsOnlyToItsOwnOverride) {
   constexpr std::array kCases = {
       Case{Guard::kProtection, &DeletionFacts::protection, &GuardOverrides::protection},
       Case{Guard::kReaders, &DeletionFacts::readers, &GuardOverrides::readers},
-      Case{Guard::kBackup, &DeletionFacts::backup, &GuardOverrides::backup}};
+      Case{Guard::kBackup, &DeletionFacts::backup, &GuardOverrides::backup},
+      Case{Guard::kMirror, &DeletionFacts::mirror, &GuardOverrides::mirror}};
   for (const Case& one : kCases) {
     for (const GuardState state : {kUnknown, kObjects}) {
-      DeletionFacts facts{kClear, kClear, kClear};
+      DeletionFacts facts{kClear, kClear, kClear, kClear};
       facts.*one.fact = state;
-      GuardOverrides others{true, true, true};
+      GuardOverrides others{true, true, true, true};
       others.*one.overridden = false;
       EXPECT_THAT(BlockingGuards(facts, others), ElementsAre(one.guard));
       GuardOverrides own;
