@@ -142,18 +142,27 @@ absl::StatusOr<PlannedDrop> PlanDrop(launcher::Launcher& launcher,
                                      const DropOptions& options) {
   RETURN_IF_ERROR(ForgetEarlierServer(launcher, volume.name).status());
   const auto role = RoleToDrop(launcher, volume.name);
-  if (role == quorum::VolumeRole::kDemoted && !options.force) {
-    return RefuseWithoutForce(options, "volume " + volume.name + " is a demoted primary",
-                              "it may have commits that no other cluster has");
-  }
   // Only a replayer writes a mirror, and it ends with the drop.
   const bool force = options.force || role == quorum::VolumeRole::kMirror;
   const std::string writer = launcher::KnownWriterOf(launcher, volume.name);
-  if (!writer.empty() && !force)
-    return RefuseWithoutForce(options, "volume " + volume.name + " is open",
-                              writer + " writes to it");
-  ASSIGN_OR_RETURN(DropGuards guards, DropGuards::Check(launcher, volume, options.overrides));
-  return PlannedDrop{volume, force, std::move(guards)};
+  const bool is_demoted = role == quorum::VolumeRole::kDemoted;
+  auto guards = DropGuards::Check(launcher, volume, options.overrides);
+  if (force || (writer.empty() && !is_demoted)) {
+    RETURN_IF_ERROR(guards.status());
+    return PlannedDrop{volume, force, *std::move(guards)};
+  }
+  const std::string why =
+      is_demoted ? "it may have commits that no other cluster has" : writer + " writes to it";
+  if (guards.ok()) {
+    return RefuseWithoutForce(
+        options, "volume " + volume.name + (is_demoted ? " is a demoted primary" : " is open"),
+        why);
+  }
+  if (process::ExitCodeOf(guards.status()) != process::ExitCode::kRefused) return guards.status();
+  process::Problem refusal = process::ProblemOf(guards.status());
+  absl::StrAppend(&refusal.why, "; ", why);
+  absl::StrAppend(&refusal.next, "; in either case, add --force");
+  return process::Refused(refusal);
 }
 
 absl::Status ExecuteDrop(const Session& session, launcher::Launcher& launcher,

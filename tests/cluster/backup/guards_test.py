@@ -29,6 +29,7 @@ class GuardsTest(BackupCase):
         self.insert(2)
         self.assertIn("--ignore-backup", self.hexad("volume", "drop", "main", "--dry-run"))
         self.assert_refused("--ignore-backup", "volume", "drop", "main", "--force", "--ignore-readers")
+        self.assert_refused("--ignore-backup; in either case, add --force", "volume", "drop", "main")
         self.insert(3)  # the refusal has not fenced the writer
         self.hexad("up")
         self.hexad("volume", "drop", "main", "--force")
