@@ -43,6 +43,7 @@ struct DropOptions {
   std::string timeline;
   bool force = false;
   bool dry_run = false;
+  bool if_exists = false;
   servers::GuardOverrides overrides = {};
 };
 
@@ -197,6 +198,16 @@ absl::Status CleanUpFreeName(const Session& session, launcher::Launcher& launche
   return CleanUp(session, launcher, name, compute::VolumeId());
 }
 
+absl::Status ReportNoVolume(const Session& session, const DropOptions& options) {
+  if (!options.if_exists) return launcher::UnknownVolume(options.name);
+  if (session.json) {
+    session.Print({{options.dry_run ? "would_drop" : "dropped", nullptr}});
+    if (options.dry_run) session.Add("dry_run", true);
+  }
+  session.Say(absl::StrCat("there is no volume ", options.name, ", so there is nothing to drop"));
+  return absl::OkStatus();
+}
+
 // By name: the volume, or those of the group's shards that exist. None is protected.
 absl::StatusOr<std::map<std::string, compute::VolumeEntry>> FindAllToDrop(
     const launcher::Launcher& launcher, const std::string& name,
@@ -239,7 +250,7 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
     if (drops.contains(name)) return ExecuteDrop(session, launcher, drops.at(name), options);
     if (volumes.contains(name)) return ShowDrop(session, launcher, name);
     if (!options.dry_run) RETURN_IF_ERROR(CleanUpFreeName(session, launcher, name, group));
-    return group ? absl::OkStatus() : launcher::UnknownVolume(name);
+    return group ? absl::OkStatus() : ReportNoVolume(session, options);
   };
   return group ? ForEachShard(session, *group, run) : run(options.name);
 }
@@ -275,6 +286,8 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
                        "Instead of NAME: the id of a timeline without a name, as doctor lists it")
           ->excludes(name);
   drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
+  drop->add_flag("--if-exists", options->if_exists, "Succeed if there is no such volume")
+      ->excludes(timeline);
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
   AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup, servers::Guard::kMirror},
                 options->overrides);

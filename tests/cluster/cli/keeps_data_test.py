@@ -37,7 +37,12 @@ class KeepsDataTest(harness.ClusterTest):
         self.assertIn("holds an SQL database", self.hexad("page", "shop", "1", "--write", "x", code=REFUSED))
         self.hexad("page", "shop", "9", "--write", "x", "--force")
 
-        self.hexad("volume", "drop", "deep-clone-2", "--force")
+        drop = "volume", "drop", "deep-clone-2", "--force"
+        self.assertEqual(self.json(*drop, "--if-exists")["dropped"], "deep-clone-2")
+        self.assertIsNone(self.json(*drop, "--if-exists")["dropped"])
+        self.assertIsNone(self.json(*drop, "--if-exists", "--dry-run")["would_drop"])
+        self.assertIn("nothing to drop", self.hexad(*drop, "--if-exists"))
+        self.assertIn("there is no volume", self.hexad(*drop, code=1))
         self.make_database("time-travel-10-clone-6")
         self.assertIn(HOLDS_DATA, self.hexad("bench", "time-travel", "--log-mb", "1,10", code=REFUSED))
         self.hexad(*commands["shop"], "--force")
