@@ -82,6 +82,11 @@ struct TimelineSurvey {
   Lsn newest;  // the last record of its hot log, on whichever history
   bool dropped = false;
   bool damaged = false;
+
+  // The log that a clone inherits from this timeline has a record that cannot be read here.
+  bool HasLostLogOf(const Inherited& clone) const {
+    return damaged && clone.history.SclFrom(begun, scl) < clone.end.tail;
+  }
 };
 
 struct FilledVersion {

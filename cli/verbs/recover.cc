@@ -333,6 +333,7 @@ absl::Status ShowDryRecovery(const Session& session, const RecoverOptions& optio
   const bool resumes = choice.step != RecoveryChoice::Step::kBegin;
   if (resumes) session.Say("would resume this unfinished recovery:");
   ShowRecoveryPlan(session, launcher, choice.plan, true);
+  session.Say("Damaged pages are found and listed after the rebuild, before any is zeroed.");
   const bool needs_flag = choice.plan.IsUnsafe() && !resumes;
   session.Say("Apply:  " + (needs_flag ? process::Command({"recover", "--unsafe"})
                                        : process::Command({"recover"})));

@@ -144,6 +144,23 @@ bool LacksDurableLog(const PlannedVolume& volume, const std::vector<PgCopies>& p
          });
 }
 
+// The pages that such a record changes are unknown, so none of the clone's pages can be trusted.
+bool InheritsLostLog(const PgRemains& pg, const Copy& clone) {
+  return std::ranges::any_of(
+      quorum::InheritedBy(clone.held->begun), [&](const quorum::Inherited& from) {
+        bool is_lost = false;
+        for (const SurveyedNode* keeper : pg.keepers) {
+          if (keeper == nullptr || !keeper->timelines.contains(clone.membership->pg)) continue;
+          for (const quorum::TimelineSurvey& held : keeper->timelines.at(clone.membership->pg)) {
+            if (held.timeline != from.timeline()) continue;
+            if (!held.HasLostLogOf(from)) return false;
+            is_lost = true;
+          }
+        }
+        return is_lost;
+      });
+}
+
 // Also withdraws the proof of the plan's PGs that may lack records of the volume.
 absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
                                          const AllRemains& remains, const Survey& survey,
@@ -159,8 +176,12 @@ absl::StatusOr<PlannedVolume> PlanVolume(const compute::VolumeEntry& entry,
     pgs.push_back(pg == remains.end() ? PgCopies{}
                                       : PgCopies{pg->second.CopiesOf(entry.timeline),
                                                  pg->second.Proves(entry.timeline)});
-    if (pgs.back().copies.empty() && volume.why_gone.empty()) {
+    if (!volume.why_gone.empty()) continue;
+    if (pgs.back().copies.empty()) {
       volume.why_gone = absl::StrCat("PG ", i, " has no disk left");
+    } else if (InheritsLostLog(pg->second, pgs.back().copies.front())) {
+      volume.why_gone =
+          absl::StrCat("in PG ", i, ", it inherits log that is damaged on every disk");
     }
   }
   volume.heard = HighestHeard(pgs);

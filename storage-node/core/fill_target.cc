@@ -54,11 +54,15 @@ bool IsRetainedAnyway(const Inherited& from, const WantedTimeline& ancestor) {
 }
 
 bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
-                       const SegmentTimelines& here) {
+                       const SegmentTimelines& here, const TargetRules& rules) {
   return std::ranges::all_of(quorum::InheritedBy(clone.path), [&](const Inherited& from) {
     const auto ancestor = all.find(from.timeline());
     // A PG that the clone grew by itself holds nothing of its ancestors.
     if (ancestor == all.end()) return from.end.tail.IsNone();
+    // After a lost quorum nothing repairs that log, and its ancestor could not be copied either.
+    const auto has_lost = [&](const Holder& holder) { return holder.told.HasLostLogOf(from); };
+    if (!rules.tellers.has_value() && std::ranges::all_of(ancestor->second.holders, has_lost))
+      return false;
     if (!clone.minority) return true;
     if (!IsRetainedAnyway(from, ancestor->second)) return false;
     const SegmentTimeline* own = here.Find(from.timeline());
@@ -235,7 +239,7 @@ std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimeline
   // A clone's history names all its ancestors, so one pass decides.
   std::set<TimelineId> broken;
   for (const auto& [id, wanted] : all) {
-    if (!HasWhatItInherits(wanted, all, here)) broken.insert(id);
+    if (!HasWhatItInherits(wanted, all, here, rules)) broken.insert(id);
   }
   for (const TimelineId id : broken) all.erase(id);
   ChooseForkSources(survey, rules, all);

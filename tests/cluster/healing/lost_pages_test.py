@@ -49,6 +49,28 @@ class LostPages(harness.ClusterTest):
         self.assertIn(f"at byte {LOST_AT} of /dir/f", self.hexad("recover", "--yes", "--unsafe"))
         self.expect_one_page_of_zeros()
 
+    def test_in_the_log_of_the_last_disk(self):
+        """The parent is cut before the damaged record. Only the clone that starts before it survives."""
+        self.start()
+        self.contents = os.urandom(120 * PAGE)
+        (self.scratch / "f").write_bytes(self.contents)
+        self.hexad("run", "v", "--", "touch", "before")
+        self.hexad("clone", "v", "early")
+        self.hexad("run", "v", "--", "cp", self.scratch / "f", "f")
+        self.hexad("clone", "v", "late")
+        self.hexad("down")
+        self.corrupt("n1")
+        for node in NODES[1:]:
+            shutil.rmtree(self.data(node))
+        self.hexad("restart", "n1", "--force")
+        fates = {volume["name"]: volume["fate"] for volume in self.json("recover", "--dry-run")["volumes"]}
+        self.assertEqual(fates, {"early": "may_lack", "late": "gone", "main": "may_lack", "v": "cut"})
+        self.hexad("recover", "--yes", "--unsafe")
+        for volume in "v", "early":
+            self.assertEqual(self.hexad("run", volume, "--", "sh", "-c", "ls before; ! test -s f").strip(), "before")
+            self.hexad("verify", volume)
+        self.assertIsNone(self.cluster.volume("late"))
+
     def test_on_all_six_disks(self):
         self.start_with_file()
         for node in NODES:
