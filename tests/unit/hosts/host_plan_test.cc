@@ -77,7 +77,7 @@ TEST(HostList, RejectsWhatAShellOrAUnitFileWouldInterpret) {
                                                           "h\xc3\xa9",
                                                           std::string("::1\0x", 5),
                                                           std::string(64, 'h')}) {
-    ExpectError(ParseHostList("h1,h2," + host).status(), process::ExitCode::kUsage,
+    ExpectError(ParseHostList("h1,h2," + host + ",").status(), process::ExitCode::kUsage,
                 "is not a valid host");
   }
   for (const char* entry : {"=h", "A=h", "a_b=h", "-a=h"}) {
@@ -86,7 +86,7 @@ TEST(HostList, RejectsWhatAShellOrAUnitFileWouldInterpret) {
   ExpectError(ParseHostList("h1,H1").status(), process::ExitCode::kUsage, "twice");
   ExpectError(ParseHostList("fd00::1,[fd00:0::1]").status(), process::ExitCode::kUsage, "twice");
   ExpectError(ParseHostList("h1,localhost").status(), process::ExitCode::kUsage, "loopback");
-  ExpectError(ParseHostList(std::string(kMaxHosts, ',')).status(), process::ExitCode::kUsage,
+  ExpectError(ParseHostList(std::string(kMaxHosts + 1, ',')).status(), process::ExitCode::kUsage,
               "limit is 100");
 }
 
