@@ -262,10 +262,10 @@ Problems FindProblems(const ClusterStatus& cluster, Topic topic) {
   Problems problems;
   if (topic == Topic::kProcesses) CheckProcesses(cluster, problems);
   if (topic == Topic::kStorage) CheckStorage(cluster, problems);
+  if (topic == Topic::kServices) CheckServices(cluster, problems);
   if (cluster.UpNodes().empty()) return problems;  // all others would follow from that
   if (topic == Topic::kRepairs) CheckRepairs(cluster, problems);
   if (topic == Topic::kVolumes) CheckVolumes(cluster, problems);
-  if (topic == Topic::kServices) CheckServices(cluster, problems);
   return problems;
 }
 
@@ -273,6 +273,7 @@ Problems FindProblems(const ClusterStatus& cluster) {
   Problems problems;
   for (const Topic topic :
        {Topic::kProcesses, Topic::kStorage, Topic::kRepairs, Topic::kVolumes, Topic::kServices}) {
+    if (topic == Topic::kServices && cluster.UpNodes().empty()) continue;  // they only follow
     AppendProblems(problems, FindProblems(cluster, topic));
   }
   return problems;
