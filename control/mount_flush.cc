@@ -18,6 +18,8 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 constexpr process::Millis kFindMountTimeout{2'000};
 constexpr process::Millis kFlushTimeout{15'000};
 constexpr char kOrUseEarlierTime[] = "; an earlier time, such as -1s, needs no flush";
@@ -46,7 +48,7 @@ bool IsOnAnotherHost(const MountReport& mount) {
 absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& volume) {
   auto callers = ListCallers(cluster, kFindMountTimeout);
   if (!callers.ok()) return absl::UnavailableError(process::ProblemOf(callers.status()).why);
-  const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
+  const std::vector<ServerReport> candidates = CandidatesOf(*callers, volume);
   std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);
   const auto hung = std::ranges::find_if(mounts, &MountReport::unresponsive);
@@ -73,7 +75,7 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
   }
   const auto unknown = std::ranges::find_if(mounts, [&](const MountReport& mount) {
     // A candidate knows that its mount has exited.
-    const auto owner = std::ranges::find(candidates, mount.caller.host, &Candidate::machine);
+    const auto owner = std::ranges::find(candidates, mount.caller.host, &ServerReport::machine);
     return IsOnAnotherHost(mount) && (owner == candidates.end() || owner->is_active());
   });
   return MountFlush{.skipped = unknown == mounts.end() ? "" : NoResponseFrom(*unknown)};

@@ -75,11 +75,13 @@ void ServerRunFields(process::JsonValue json, ServerRun& run) {
   json.Field("backtracked_for", run.backtracked_for);
 }
 
-void SupervisorReportFields(process::JsonValue json, SupervisorReport& report) {
+void SupervisorReportFields(process::JsonValue json, servers::ServerReport& report) {
   json.Field("pid", report.pid);
   json.Field("generation", report.generation);
   json.Field("phase", report.phase);
-  json.Field("has_storage", report.has_storage);
+  bool has_storage = report.quorum != servers::WriteQuorum::kLost;
+  json.Field("has_storage", has_storage);
+  report.quorum = has_storage ? servers::WriteQuorum::kReached : servers::WriteQuorum::kLost;
   json.Field("mount", report.mount);
   json.Field("failure", report.failure, ProblemFields);
   json.Field("incident", report.incident, ProblemFields);
@@ -170,7 +172,7 @@ std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume) {
   return dir.record().FindCompute(run.candidate) ? run.candidate : kCompute;
 }
 
-std::string EncodeReport(const SupervisorReport& report) {
+std::string EncodeReport(const servers::ServerReport& report) {
   return ServerFileText(report, SupervisorReportFields);
 }
 
@@ -179,17 +181,19 @@ std::string ReportPath(const ClusterDir& dir, const std::string& volume,
   return absl::StrCat(dir.server_folder(volume), "/", candidate, ".report");
 }
 
-std::vector<SupervisorReport> LoadReports(const ClusterDir& dir, const std::string& volume) {
-  std::vector<SupervisorReport> reports;
+std::vector<servers::ServerReport> LoadReports(const ClusterDir& dir, const std::string& volume) {
+  std::vector<servers::ServerReport> reports;
   for (const ComputeRecord& compute : dir.record().Computes()) {
     const auto supervisor = dir.Remembered(SupervisorName(volume, compute.id));
     if (!supervisor || StateOf(*supervisor) != ProcessState::kUp) continue;
-    const auto read = ReadServerFile(ReportPath(dir, volume, compute.id), SupervisorReport(),
+    const auto read = ReadServerFile(ReportPath(dir, volume, compute.id), servers::ServerReport(),
                                      SupervisorReportFields);
     // A new supervisor has not replaced its predecessor's report yet.
     const bool is_current = read.ok() && read->pid == supervisor->pid;
-    reports.push_back(is_current ? *read : SupervisorReport{.pid = supervisor->pid});
-    reports.back().candidate = compute.id;
+    reports.push_back(is_current ? *read
+                                 : servers::ServerReport{.pid = supervisor->pid,
+                                                         .quorum = servers::WriteQuorum::kReached});
+    reports.back().name = compute.id;
   }
   return reports;
 }

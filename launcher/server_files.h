@@ -11,7 +11,7 @@
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
 #include "process/messages/explain.h"
-#include "servers/supervisor_core.h"
+#include "servers/core/server_report.h"
 
 namespace hexad::process {
 class JsonValue;
@@ -55,22 +55,11 @@ absl::Status SaveServerRun(const ClusterDir& dir, const std::string& volume, con
 // Empty without standbys, or if the volume has no server.
 std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume);
 
-struct SupervisorReport {
-  std::string candidate = {};
-  pid_t pid = 0;
-  uint64_t generation = 0;
-  servers::ServerPhase phase = servers::ServerPhase::kIdle;
-  bool has_storage = true;
-  pid_t mount = 0;                 // that it supervises
-  process::Problem failure = {};   // of the last start, until one succeeds
-  process::Problem incident = {};  // a recent crash or hang
-};
-
-std::string EncodeReport(const SupervisorReport& report);
+std::string EncodeReport(const servers::ServerReport& report);
 std::string ReportPath(const ClusterDir& dir, const std::string& volume,
                        const std::string& candidate);
 // Of the supervisors that run and are not paused, in the order of the computes.
-std::vector<SupervisorReport> LoadReports(const ClusterDir& dir, const std::string& volume);
+std::vector<servers::ServerReport> LoadReports(const ClusterDir& dir, const std::string& volume);
 
 // Every supervisor that this compute, or any compute, may have.
 ProcessNames SupervisorNames(const ClusterDir& dir, const std::string& candidate = "");

@@ -40,18 +40,19 @@ void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase
 }
 
 process::Problem WhyServerIsDown(const SavedServer& server, const Mount& mount,
-                                 const std::vector<SupervisorReport>& reports) {
+                                 const std::vector<servers::ServerReport>& reports) {
   const std::string what = ServerTitle(server) + " is down";
   if (!mount.folder.empty()) {
     return {what, "the volume is mounted at " + mount.folder,
             process::Command({"umount", server.volume})};
   }
   if (reports.empty()) return {what, "no supervisor is running", process::Command({"up"})};
-  if (std::ranges::none_of(reports, &SupervisorReport::has_storage)) {
+  if (std::ranges::count(reports, servers::WriteQuorum::kReached, &servers::ServerReport::quorum) ==
+      0) {
     return {what, "its supervisors reach no write quorum", process::Command({"up"})};
   }
   const bool has_failed = std::ranges::any_of(
-      reports, [](const SupervisorReport& report) { return !report.failure.what.empty(); });
+      reports, [](const servers::ServerReport& report) { return !report.failure.what.empty(); });
   return {what, has_failed ? "its last start failed" : "its supervisor will restart it",
           process::Command({"logs", server.volume})};
 }
@@ -129,7 +130,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
     (status.stopped ? status.problems : status.notes).push_back(error);
   }
-  const std::vector<SupervisorReport> reports = LoadReports(dir, volume.name);
+  const std::vector<servers::ServerReport> reports = LoadReports(dir, volume.name);
   AddEndpointStatus(dir, *server, endpoint_is_silent, status);
   // Asked twice, because it may have paused or woken since.
   if (status.endpoint && (was_paused || IsPaused(dir, volume.name))) {
@@ -139,9 +140,9 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   }
   servers::ServerPhase phase = servers::ServerPhase::kIdle;
   process::Problem failure;
-  for (const SupervisorReport& report : reports) {
+  for (const servers::ServerReport& report : reports) {
     const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
-    status.supervisors.push_back({report.candidate, report.pid, active});
+    status.supervisors.push_back({report.name, report.pid, active});
     if (active) phase = report.phase;
     if (failure.what.empty()) failure = report.failure;
     if (!report.incident.what.empty()) status.notes.push_back(report.incident);

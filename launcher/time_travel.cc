@@ -22,7 +22,7 @@ bool IsServerPaused(const Launcher& launcher, const std::string& volume,
   if (!launcher.record().on_hosts()) return IsPaused(launcher.dir(), volume);
   if (spec.endpoint.pause_after_ms == 0) return false;
   const auto candidates = control::ListCandidates(launcher.cluster(), volume);
-  return candidates.ok() && control::IsPausedOnHosts(*candidates, spec.generation);
+  return candidates.ok() && servers::IsPausedEverywhere(*candidates, spec.generation);
 }
 
 // The compute opens what the folder remembers.

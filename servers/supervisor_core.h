@@ -11,19 +11,9 @@
 #include <cstdint>
 #include <optional>
 
-namespace hexad::servers {
+#include "servers/core/server_report.h"
 
-// The numbers are stored.
-enum class ServerPhase {
-  kIdle,       // the server is stopped, about to start, or another supervisor's
-  kNoStorage,  // it should start, but this candidate reaches no quorum
-  kFailed,     // the last start failed
-  kStarting,   // also during the server's own crash recovery
-  kServing,
-  kUnresponsive,
-  kStopping,
-  kStopOverdue,
-};
+namespace hexad::servers {
 
 enum class ServerHealth {
   kServing,

@@ -84,7 +84,7 @@ Injector::Writer Injector::FindWriter() const {
     writer.pid = dir.Remembered(writer.name).value_or(launcher::ProcessIdentity()).pid;
   }
   if (!HasServer(workload_)) return writer;
-  for (const launcher::SupervisorReport& report : launcher::LoadReports(dir, writer.name)) {
+  for (const servers::ServerReport& report : launcher::LoadReports(dir, writer.name)) {
     if (report.mount != 0) writer.supervisor_pid = report.pid;
   }
   return writer;

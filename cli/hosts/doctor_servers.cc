@@ -40,7 +40,7 @@ std::optional<process::Problem> CheckServerPort(const std::string& volume,
   if (why.empty()) return std::nullopt;
   return process::Problem{
       absl::StrCat("this machine cannot reach ",
-                   control::Candidate{.name = host.candidate}.Address(port),
+                   servers::ServerReport{.name = host.candidate}.Address(port),
                    host.active ? ", the server of volume " : ", a standby for volume ", volume),
       why,
       absl::StrCat("if the host is up, allow port ", port,
@@ -89,7 +89,7 @@ void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, control::Probl
 void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
                              const control::ClusterStatus& cluster, control::Problems& problems) {
   for (const control::VolumePicture& volume : cluster.volumes) {
-    for (const control::Candidate& host : control::CandidatesOf(cluster.callers, volume.name)) {
+    for (const servers::ServerReport& host : control::CandidatesOf(cluster.callers, volume.name)) {
       if (!host.fitness || host.fitness->bundle <= record.deployment.serial) continue;
       problems.push_back(
           {"this directory is an old copy",

@@ -10,6 +10,8 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 // A cluster file has no cluster id. 0 if no responding node is a member.
 uint64_t ClusterOfMostNodes(const AdminClient::Descriptions& nodes) {
   std::map<uint64_t, int> members;
@@ -35,7 +37,7 @@ CandidateWatch::~CandidateWatch() {
   thread_.join();
 }
 
-std::optional<std::vector<Candidate>> CandidateWatch::latest() const {
+std::optional<std::vector<ServerReport>> CandidateWatch::latest() const {
   const absl::MutexLock lock(&mutex_);
   return latest_;
 }

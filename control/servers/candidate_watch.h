@@ -21,7 +21,7 @@ class CandidateWatch {
   ~CandidateWatch();
 
   // As of the last time that a node responded; nothing before the first.
-  std::optional<std::vector<Candidate>> latest() const;
+  std::optional<std::vector<servers::ServerReport>> latest() const;
   std::vector<proto::Caller> callers() const;  // of all volumes
   void SetInterval(process::Millis interval);
 
@@ -32,7 +32,7 @@ class CandidateWatch {
   const std::string volume_;
   mutable absl::Mutex mutex_;
   hexad::process::CondVar wake_;
-  std::optional<std::vector<Candidate>> latest_ ABSL_GUARDED_BY(mutex_);
+  std::optional<std::vector<servers::ServerReport>> latest_ ABSL_GUARDED_BY(mutex_);
   std::vector<proto::Caller> callers_ ABSL_GUARDED_BY(mutex_);
   process::Millis interval_ ABSL_GUARDED_BY(mutex_){1'000};
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;

@@ -1,7 +1,6 @@
 #include "control/servers/candidates.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <utility>
 
@@ -14,8 +13,7 @@
 namespace hexad::control {
 namespace {
 
-constexpr std::array kCandidatePhaseNames = {"idle",    "failed",       "standby", "starting",
-                                             "serving", "unresponsive", "stopping"};
+using servers::ServerReport;
 
 // The text reaches a terminal.
 std::string WithoutControlCharacters(std::string text) {
@@ -35,7 +33,7 @@ void CandidateProblem(process::JsonValue json, process::Problem& story) {
   CandidateText(json.At(2), story.next);
 }
 
-void CandidateEndpointFields(process::JsonValue json, CandidateEndpoint& endpoint) {
+void CandidateEndpointFields(process::JsonValue json, servers::CandidateEndpoint& endpoint) {
   const auto unsigned_or_zero = [](process::JsonValue field, auto& number) {
     if (field.IsUnsigned()) field.Bind(number);
   };
@@ -50,7 +48,7 @@ void CandidateEndpointFields(process::JsonValue json, CandidateEndpoint& endpoin
   json.OmittedIf(endpoint.replicas == 0, "replicas", endpoint.replicas, unsigned_or_zero);
 }
 
-void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) {
+void CandidateReplicaFields(process::JsonValue json, servers::CandidateReplica& replica) {
   json.Field("index", replica.index, process::Unsigned(kMaxReplicas));
   json.RequireValid(replica.index > 0);
   json.Field("epoch", replica.epoch, process::Unsigned());
@@ -63,26 +61,26 @@ void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) 
   json.Field("has_failed", replica.has_failed);
 }
 
-void ServerNeedsFields(process::JsonValue json, ServerNeeds& needs) {
+void ServerNeedsFields(process::JsonValue json, servers::ServerNeeds& needs) {
   json.Field("version", needs.version, CandidateText);
   json.Field("files", needs.files, process::ListOf(CandidateText));
 }
 
-void HostFitnessFields(process::JsonValue json, HostFitness& fitness) {
+void HostFitnessFields(process::JsonValue json, servers::HostFitness& fitness) {
   json.Field("bundle", fitness.bundle, process::Unsigned(INT32_MAX));
   json.Optional("obstacle", fitness.obstacle, CandidateProblem);
   json.Optional("needs", fitness.needs, ServerNeedsFields);
 }
 
-void CandidateOptionFields(process::JsonValue json, CandidateOptionReport& options) {
-  json.Field("state", options.state, process::NamesUpTo(OptionState::kRefused));
-  json.OmittedIf(options.state != OptionState::kRefused, "refusal", options.refusal,
+void CandidateOptionFields(process::JsonValue json, servers::CandidateOptionReport& options) {
+  json.Field("state", options.state, process::NamesUpTo(servers::OptionState::kRefused));
+  json.OmittedIf(options.state != servers::OptionState::kRefused, "refusal", options.refusal,
                  CandidateProblem);
   json.Field("version", options.version, CandidateText);
 }
 
-void CandidateFields(process::JsonValue json, Candidate& candidate) {
-  json.Field("phase", candidate.phase, process::NamesUpTo(CandidatePhase::kStopping));
+void CandidateFields(process::JsonValue json, ServerReport& candidate) {
+  json.Field("phase", candidate.phase, process::NamesUpTo(servers::ServerPhase::kStandby));
   json.Field("generation", candidate.generation, process::Unsigned());
   json.Field("epoch", candidate.epoch, process::Unsigned());
   json.Field("failure", candidate.failure, CandidateProblem);
@@ -97,13 +95,13 @@ void CandidateFields(process::JsonValue json, Candidate& candidate) {
   json.OmittedIfEmpty("notes", candidate.findings.notes, process::ListOf(CandidateProblem));
 }
 
-std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
+std::string EncodeCandidateWithin(ServerReport candidate, size_t text_bytes) {
   process::Problem& failure = candidate.failure;
   process::Problem& incident = candidate.incident;
   std::vector<std::string*> texts = {&failure.what,    &failure.why,  &failure.next,
                                      &incident.what,   &incident.why, &incident.next,
                                      &candidate.notice};
-  if (std::optional<HostFitness>& fitness = candidate.fitness) {
+  if (std::optional<servers::HostFitness>& fitness = candidate.fitness) {
     if (fitness->obstacle) texts.push_back(&fitness->obstacle->why);
     if (fitness->needs) {  // a shortened path would be a missing file
       fitness->needs->files.resize(std::min(fitness->needs->files.size(), text_bytes / 4));
@@ -133,42 +131,29 @@ std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
 
 }  // namespace
 
-const char* NameOf(CandidatePhase phase) {
-  return kCandidatePhaseNames.at(static_cast<size_t>(phase));
-}
-
-const char* NameOf(OptionState state) {
-  constexpr std::array kNames = {"applied", "pending", "need_restart", "refused"};
-  return kNames.at(static_cast<size_t>(state));
-}
-
-std::string Candidate::Address(int port) const {
-  return absl::StrCat(name.find(':') == std::string::npos ? name : "[" + name + "]", ":", port);
-}
-
-std::string EncodeCandidate(const Candidate& candidate) {
+std::string EncodeCandidate(const ServerReport& candidate) {
   for (size_t text_bytes = proto::kMaxCallerStateBytes;; text_bytes = text_bytes * 3 / 4) {
     std::string state = EncodeCandidateWithin(candidate, text_bytes);
     if (state.size() <= proto::kMaxCallerStateBytes) return state;
   }
 }
 
-void AnnounceCandidate(const std::string& volume, const Candidate& candidate) {
+void AnnounceCandidate(const std::string& volume, const ServerReport& candidate) {
   proto::AnnounceCaller({.kind = kCandidateCaller,
                          .volume = volume,
                          .name = candidate.name,
                          .state = EncodeCandidate(candidate)});
 }
 
-std::optional<Candidate> DecodeCandidate(const proto::Caller& caller) {
+std::optional<ServerReport> DecodeCandidate(const proto::Caller& caller) {
   if (caller.kind != kCandidateCaller) return std::nullopt;
-  const Candidate known{.name = WithoutControlCharacters(caller.name), .machine = caller.host};
+  const ServerReport known{.name = WithoutControlCharacters(caller.name), .machine = caller.host};
   auto candidate = process::ReadJson(caller.state, known, CandidateFields);
   return candidate.ok() ? std::optional(*std::move(candidate)) : std::nullopt;
 }
 
-std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
-                                    const std::string& volume) {
+std::vector<ServerReport> CandidatesOf(const std::vector<proto::Caller>& callers,
+                                       const std::string& volume) {
   std::map<std::string, const proto::Caller*> newest;
   for (const proto::Caller& caller : callers) {
     if (caller.idle_ms >= kCandidateSilentAfterMs) continue;
@@ -177,47 +162,13 @@ std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
     const proto::Caller*& known = newest[caller.name];
     if (known == nullptr || caller.idle_ms < known->idle_ms) known = &caller;
   }
-  std::vector<Candidate> candidates;
+  std::vector<ServerReport> candidates;
   for (const auto& [name, caller] : newest) {
     auto candidate =
         caller->kind == kCandidateCaller ? DecodeCandidate(*caller) : StandInOf(*caller, volume);
     if (candidate) candidates.push_back(*std::move(candidate));
   }
   return candidates;
-}
-
-const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates, uint32_t min_epoch) {
-  const Candidate* active = nullptr;
-  for (const Candidate& candidate : candidates) {
-    if (!candidate.is_active() || candidate.epoch < min_epoch) continue;
-    active = &candidate;
-    min_epoch = candidate.epoch;
-  }
-  return active;
-}
-
-bool StandsBy(const Candidate& candidate, const ServerSpec& spec) {
-  return candidate.phase == CandidatePhase::kStandby ||
-         (candidate.phase == CandidatePhase::kIdle && spec.endpoint.pause_after_ms > 0);
-}
-
-bool HasSuccessor(const std::vector<Candidate>& peers, const ServerSpec& spec) {
-  return std::ranges::any_of(peers, [&spec](const Candidate& peer) {
-    return peer.is_fit() && peer.failure.what.empty() && (peer.is_active() || StandsBy(peer, spec));
-  });
-}
-
-bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation) {
-  bool has_served =
-      !candidates.empty() && std::ranges::all_of(candidates, [&](const Candidate& one) {
-        return one.generation == generation && one.is_untried;
-      });
-  for (const Candidate& one : candidates) {
-    if (one.is_active() || (one.endpoint && one.endpoint->wants_server)) return false;
-    has_served =
-        has_served || (one.generation == generation && one.endpoint && one.endpoint->has_served);
-  }
-  return has_served;
 }
 
 std::string EnableCandidateCommand(const std::string& engine, const std::string& volume) {

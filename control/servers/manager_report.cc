@@ -20,7 +20,8 @@ std::string EncodeCloneEntry(const std::string& volume, CloneState state, uint64
                       ";");
 }
 
-std::optional<Candidate> StandInOf(const proto::Caller& manager, const std::string& volume) {
+std::optional<servers::ServerReport> StandInOf(const proto::Caller& manager,
+                                               const std::string& volume) {
   if (manager.kind != kManagerCaller) return std::nullopt;
   const std::string entries = ";" + manager.state;
   const std::string key = ";" + HashOfCloneName(volume);
@@ -28,17 +29,18 @@ std::optional<Candidate> StandInOf(const proto::Caller& manager, const std::stri
   if (found == std::string::npos) return std::nullopt;
   const size_t number = found + key.size() + 1;
   const size_t end = entries.find(';', number);
-  Candidate host{.name = absl::CHexEscape(manager.name), .machine = manager.host, .is_clone = true};
+  servers::ServerReport host{
+      .name = absl::CHexEscape(manager.name), .machine = manager.host, .is_clone = true};
   if (end == std::string::npos ||
       !absl::SimpleAtoi(entries.substr(number, end - number), &host.generation)) {
     return std::nullopt;
   }
   const auto is = [&](CloneState state) { return entries[number - 1] == static_cast<char>(state); };
-  host.endpoint = CandidateEndpoint{.has_served = is(CloneState::kPaused)};
-  host.fitness = HostFitness();
+  host.endpoint = servers::CandidateEndpoint{.has_served = is(CloneState::kPaused)};
+  host.fitness = servers::HostFitness();
   host.is_untried = is(CloneState::kUntried);
   if (is(CloneState::kPaused) || host.is_untried) return host;
-  host.phase = CandidatePhase::kFailed;
+  host.phase = servers::ServerPhase::kFailed;
   host.failure = {absl::StrCat(host.name, " cannot serve volume ", volume),
                   is(CloneState::kNotPermitted)
                       ? "its bundle does not permit that, and may be outdated"

@@ -22,6 +22,7 @@ enum class CloneState : char {
 
 std::string EncodeCloneEntry(const std::string& volume, CloneState state, uint64_t generation);
 // The candidate that `manager` stands in for, if it lists the volume.
-std::optional<Candidate> StandInOf(const proto::Caller& manager, const std::string& volume);
+std::optional<servers::ServerReport> StandInOf(const proto::Caller& manager,
+                                               const std::string& volume);
 
 }  // namespace hexad::control

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "process/messages/explain.h"
+#include "process/messages/problem.h"
 
 namespace hexad::control {
 

@@ -12,6 +12,8 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 constexpr process::Millis kListCandidatesTimeout{1'000};
 constexpr process::Millis kCandidatePollInterval{50};
 constexpr process::Millis kServerProgressInterval{5'000};
@@ -27,11 +29,11 @@ class ServerWaitProgress {
     return std::chrono::duration_cast<process::Millis>(std::chrono::steady_clock::now() - began_);
   }
 
-  void Pause(const std::vector<Candidate>& candidates) {
+  void Pause(const std::vector<ServerReport>& candidates) {
     std::this_thread::sleep_for(kCandidatePollInterval);
     if (waited() - told_ < kServerProgressInterval) return;
     told_ = waited();
-    const Candidate* active = ActiveCandidateOf(candidates);
+    const ServerReport* active = servers::ActiveCandidateOf(candidates);
     cluster_.progress().say(absl::StrCat(
         "waiting for ", subject_, ": ",
         active == nullptr ? "no host has the volume"
@@ -59,26 +61,26 @@ absl::StatusOr<std::vector<proto::Caller>> ListReporters(const Cluster& cluster)
   return callers.ok() ? std::move(callers) : ListCallers(cluster, 10 * kListCandidatesTimeout);
 }
 
-absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
-                                                      const std::string& volume) {
+absl::StatusOr<std::vector<ServerReport>> ListCandidates(const Cluster& cluster,
+                                                         const std::string& volume) {
   ASSIGN_OR_RETURN(const auto callers, ListReporters(cluster));
   return CandidatesOf(callers, volume);
 }
 
-absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
+absl::StatusOr<bool> StartJudge::Judge(const std::vector<ServerReport>& candidates,
                                        process::Millis waited) {
-  const Candidate* active = ActiveCandidateOf(candidates, goal_.min_epoch);
-  const auto is_current = [this](const Candidate& one) {
+  const ServerReport* active = servers::ActiveCandidateOf(candidates, goal_.min_epoch);
+  const auto is_current = [this](const ServerReport& one) {
     return one.generation == goal_.generation;
   };
   const bool may_pause = goal_.endpoint.pause_after_ms > 0;
   if (!candidates.empty()) had_candidate_ = waited;
-  if (ActiveCandidateOf(candidates) != nullptr) progressed_ = waited;
-  if (active != nullptr && active->phase == CandidatePhase::kServing && is_current(*active)) {
-    const bool is_settled = std::ranges::all_of(candidates, [&](const Candidate& one) {
+  if (servers::ActiveCandidateOf(candidates) != nullptr) progressed_ = waited;
+  if (active != nullptr && active->phase == servers::ServerPhase::kServing && is_current(*active)) {
+    const bool is_settled = std::ranges::all_of(candidates, [&](const ServerReport& one) {
       const bool waits =
-          one.phase == CandidatePhase::kFailed ||
-          one.phase == (may_pause ? CandidatePhase::kIdle : CandidatePhase::kStandby);
+          one.phase == servers::ServerPhase::kFailed ||
+          one.phase == (may_pause ? servers::ServerPhase::kIdle : servers::ServerPhase::kStandby);
       const bool routes = !goal_.endpoint.exists() || !one.endpoint || one.endpoint->port == 0 ||
                           one.endpoint->upstream_epoch == active->epoch;
       return &one == active || (is_current(one) && waits && routes);
@@ -88,7 +90,8 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
   }
   lacked_server_ = waited;
   const bool all_report = candidates.size() >= goal_.candidates || waited >= kNoCandidateTimeout;
-  if (may_pause && all_report && IsPausedOnHosts(candidates, goal_.generation)) return true;
+  if (may_pause && all_report && servers::IsPausedEverywhere(candidates, goal_.generation))
+    return true;
   const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
   if (candidates.empty()) {
     const process::Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
@@ -97,7 +100,7 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
                            {what, "its settings are saved, but no host runs hexad serve for it",
                             EnableCandidateCommand(goal_.engine, goal_.volume)});
   }
-  if (all_report && std::ranges::all_of(candidates, [&](const Candidate& one) {
+  if (all_report && std::ranges::all_of(candidates, [&](const ServerReport& one) {
         return is_current(one) && !one.failure.what.empty();
       })) {
     return process::Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);
@@ -108,11 +111,12 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
                           process::Command({"doctor"})});
 }
 
-absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal) {
+absl::StatusOr<std::vector<ServerReport>> AwaitServing(const Cluster& cluster,
+                                                       const StartGoal& goal) {
   StartJudge judge(goal);
   ServerWaitProgress progress(cluster, "the server of volume " + goal.volume);
   ServerRegister source(cluster, goal.volume);
-  std::vector<Candidate> candidates;
+  std::vector<ServerReport> candidates;
   const auto poll = [&]() -> absl::StatusOr<bool> {
     const auto spec = source.Read();
     if (absl::IsNotFound(spec.status()) || (spec.ok() && spec->generation != goal.generation)) {
@@ -128,7 +132,7 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
       {"the server of volume " + goal.volume + " to accept connections", kServerStartTimeout,
        process::Command({"status"}), cluster.progress().interrupted},
       poll));
-  if (const Candidate* serving = ActiveCandidateOf(candidates)) {
+  if (const ServerReport* serving = servers::ActiveCandidateOf(candidates)) {
     const auto active = candidates.begin() + (serving - candidates.data());
     std::rotate(candidates.begin(), active, active + 1);
   }
@@ -141,14 +145,14 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
   ServerWaitProgress progress(cluster, "the replicas of volume " + volume);
   uint32_t count = 0;
   const auto poll = [&]() -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(std::vector<Candidate> hosts, ListCandidates(cluster, volume));
-    std::erase_if(hosts, [](const Candidate& one) {
-      return !one.fitness || one.phase == CandidatePhase::kFailed;
+    ASSIGN_OR_RETURN(std::vector<ServerReport> hosts, ListCandidates(cluster, volume));
+    std::erase_if(hosts, [](const ServerReport& one) {
+      return !one.fitness || one.phase == servers::ServerPhase::kFailed;
     });
-    const Candidate* active = ActiveCandidateOf(hosts);
+    const ServerReport* active = servers::ActiveCandidateOf(hosts);
     count = std::min<size_t>(spec.endpoint.replicas, hosts.size());
     bool is_done = active != nullptr;
-    for (const Candidate& one : hosts) {
+    for (const ServerReport& one : hosts) {
       if (one.generation > spec.generation) return ChangedByAnotherCommand(volume);
       if (one.replica && one.replica->has_failed && one.generation == spec.generation)
         return process::Failed(absl::StatusCode::kFailedPrecondition, one.replica->status.problem);
@@ -156,7 +160,7 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
       is_done = is_done && one.endpoint->upstream_epoch == active->epoch &&
                 one.endpoint->replicas >= count;
     }
-    if (is_done || IsPausedOnHosts(hosts, spec.generation)) return true;
+    if (is_done || servers::IsPausedEverywhere(hosts, spec.generation)) return true;
     progress.Pause(hosts);
     return false;
   };
@@ -174,8 +178,8 @@ absl::Status AwaitIdleCandidates(const Cluster& cluster, const std::string& volu
   ServerWaitProgress progress(cluster, "the server of volume " + volume);
   ServerRegister source(cluster, volume);
   // A standby that has not seen the change yet would take over.
-  const auto has_stopped = [generation](const Candidate& one) {
-    return one.generation == generation && one.phase == CandidatePhase::kIdle;
+  const auto has_stopped = [generation](const ServerReport& one) {
+    return one.generation == generation && one.phase == servers::ServerPhase::kIdle;
   };
   return process::WaitUntil({"the server of volume " + volume + " to stop", timeout,
                              process::Command({"status"}), cluster.progress().interrupted},

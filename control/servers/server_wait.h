@@ -15,8 +15,8 @@
 namespace hexad::control {
 
 absl::StatusOr<std::vector<proto::Caller>> ListReporters(const Cluster& cluster);
-absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
-                                                      const std::string& volume);
+absl::StatusOr<std::vector<servers::ServerReport>> ListCandidates(const Cluster& cluster,
+                                                                  const std::string& volume);
 
 struct StartGoal {
   std::string volume;
@@ -42,7 +42,8 @@ class StartJudge {
   //   FAILED_PRECONDITION  every candidate has failed to start this generation
   //   NOT_FOUND            there is no candidate
   //   UNAVAILABLE          none gets the volume
-  absl::StatusOr<bool> Judge(const std::vector<Candidate>& candidates, process::Millis waited);
+  absl::StatusOr<bool> Judge(const std::vector<servers::ServerReport>& candidates,
+                             process::Millis waited);
 
  private:
   StartGoal goal_;
@@ -53,7 +54,8 @@ class StartJudge {
 
 // Returns the candidates, the serving one first, if any. Besides StartJudge's errors: ABORTED if another
 // command changes the register.
-absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal);
+absl::StatusOr<std::vector<servers::ServerReport>> AwaitServing(const Cluster& cluster,
+                                                                const StartGoal& goal);
 // Until every host's reader address leads to all replicas that have a host. Returns their number.
 absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,
                                       const ServerSpec& spec);

@@ -13,6 +13,8 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 class Switchover {
  public:
   Switchover(const Cluster& cluster, std::string volume, ServerSpec spec)
@@ -25,9 +27,9 @@ class Switchover {
     RETURN_IF_ERROR(SetYielding(others));
     RETURN_IF_ERROR(
         Await("the other standbys to yield", kHoldTimeout / 3, [&](const Candidates& all) {
-          return std::ranges::all_of(all, [&](const Candidate& one) {
+          return std::ranges::all_of(all, [&](const ServerReport& one) {
             return one.generation == spec_.generation &&
-                   (one.name == host || one.phase != CandidatePhase::kStandby);
+                   (one.name == host || one.phase != servers::ServerPhase::kStandby);
           });
         }));
     ASSIGN_OR_RETURN(const Candidates ready, ListCandidates(cluster_, volume_));
@@ -36,10 +38,10 @@ class Switchover {
     RETURN_IF_ERROR(SetYielding(others));
     cluster_.progress().say(absl::StrCat("stopping the server on ", active));
     // If the chosen host fails now, the others must stand by again at once.
-    return Await(host + " to take over", 2 * kHoldTimeout, [&](const Candidates& all) {
-      const auto chosen = std::ranges::find(all, host, &Candidate::name);
-      const Candidate* now = ActiveCandidateOf(all);
-      return chosen == all.end() || chosen->phase != CandidatePhase::kStandby ||
+    return Await(host + " to take over", kHoldTimeout * 2, [&](const Candidates& all) {
+      const auto chosen = std::ranges::find(all, host, &ServerReport::name);
+      const ServerReport* now = servers::ActiveCandidateOf(all);
+      return chosen == all.end() || chosen->phase != servers::ServerPhase::kStandby ||
              (now != nullptr && now->name != active);
     });
   }
@@ -55,17 +57,18 @@ class Switchover {
   }
 
  private:
-  using Candidates = std::vector<Candidate>;
+  using Candidates = std::vector<ServerReport>;
 
-  absl::Status Await(const std::string& what, process::Millis timeout,
+  absl::Status Await(const std::string& what, Duration timeout,
                      absl::FunctionRef<bool(const Candidates&)> is_done) const {
-    return process::WaitUntil(
-        {what, timeout, process::Command({"status"}), cluster_.progress().interrupted},
-        [&]() -> absl::StatusOr<bool> {
-          std::this_thread::sleep_for(process::Millis(50));
-          ASSIGN_OR_RETURN(const Candidates all, ListCandidates(cluster_, volume_));
-          return is_done(all);
-        });
+    return process::WaitUntil({what, process::Millis(timeout.millis()),
+                               process::Command({"status"}), cluster_.progress().interrupted},
+                              [&]() -> absl::StatusOr<bool> {
+                                std::this_thread::sleep_for(process::Millis(50));
+                                ASSIGN_OR_RETURN(const Candidates all,
+                                                 ListCandidates(cluster_, volume_));
+                                return is_done(all);
+                              });
   }
 
   const Cluster& cluster_;
@@ -75,44 +78,44 @@ class Switchover {
 
 }  // namespace
 
-absl::Status CheckSwitchover(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+absl::Status CheckSwitchover(const ServerSpec& spec, const std::vector<ServerReport>& candidates,
                              const std::string& host) {
   const std::string what = "cannot switch to " + process::Quoted(host);
   if (spec.endpoint.pause_after_ms > 0) {
     return process::Refused(
         {what, "a server that pauses wakes on any host", "turn that off with --pause-after never"});
   }
-  const Candidate* active = ActiveCandidateOf(candidates);
+  const ServerReport* active = servers::ActiveCandidateOf(candidates);
   if (spec.stopped || IsHeld(spec) || active == nullptr)
     return process::Refused({what, "the server is not running", process::Command({"status"})});
   std::vector<std::string> names;
-  for (const Candidate& one : candidates) {
+  for (const ServerReport& one : candidates) {
     names.push_back(one.name);
     if (one.fitness) continue;
     return process::Refused(
         {what, one.name + " runs an older release", "upgrade that host (docs/guides/upgrades.md)"});
   }
-  const auto chosen = std::ranges::find(candidates, host, &Candidate::name);
+  const auto chosen = std::ranges::find(candidates, host, &ServerReport::name);
   if (chosen == candidates.end()) {
     return process::Refused(
         {what, "no candidate of that name responds", "choose from " + absl::StrJoin(names, ", ")});
   }
   if (&*chosen == active) return absl::OkStatus();
-  if (const auto obstacle = chosen->fitness.value_or(HostFitness()).obstacle)
+  if (const auto obstacle = chosen->fitness.value_or(servers::HostFitness()).obstacle)
     return process::Refused({what, obstacle->why, obstacle->next});
-  if (chosen->phase == CandidatePhase::kStandby) return absl::OkStatus();
+  if (chosen->phase == servers::ServerPhase::kStandby) return absl::OkStatus();
   return process::Refused({what, absl::StrCat("it does not stand by (", NameOf(chosen->phase), ")"),
                            process::Command({"doctor"})});
 }
 
 absl::StatusOr<ServerSpec> SwitchOver(const Cluster& cluster, const std::string& volume,
                                       ServerSpec spec, const std::string& host) {
-  ASSIGN_OR_RETURN(const std::vector<Candidate> candidates, ListCandidates(cluster, volume));
+  ASSIGN_OR_RETURN(const std::vector<ServerReport> candidates, ListCandidates(cluster, volume));
   RETURN_IF_ERROR(CheckSwitchover(spec, candidates, host));
-  const std::string active = ActiveCandidateOf(candidates)->name;
+  const std::string active = servers::ActiveCandidateOf(candidates)->name;
   if (active == host) return spec;
   std::vector<std::string> others;
-  for (const Candidate& one : candidates) {
+  for (const ServerReport& one : candidates) {
     for (const std::string& warning : {one.failure.what, one.notice}) {
       if (one.name == host && !warning.empty())
         cluster.progress().say(absl::StrCat("warning from ", host, ": ", warning));

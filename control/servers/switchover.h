@@ -15,7 +15,8 @@
 namespace hexad::control {
 
 // Refuses unless a server runs, and `host` has it or is a fit standby.
-absl::Status CheckSwitchover(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+absl::Status CheckSwitchover(const ServerSpec& spec,
+                             const std::vector<servers::ServerReport>& candidates,
                              const std::string& host);
 
 // Returns the registered spec once `host` has the volume, or has failed to get it.

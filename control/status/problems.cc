@@ -239,7 +239,7 @@ void CheckServices(const ClusterStatus& cluster, Problems& problems) {
   for (const VolumePicture& volume : cluster.volumes) {
     AppendProblems(problems, volume.server_status.problems, volume.server_status.notes);
     const auto candidates = CandidatesOf(cluster.callers, volume.name);
-    if (const Candidate* active = ActiveCandidateOf(candidates, volume.epoch))
+    if (const servers::ServerReport* active = ActiveCandidateOf(candidates, volume.epoch))
       AppendProblems(problems, active->findings.problems, active->findings.notes);
     for (const ReplicaStatus& replica : volume.replicas) {
       if (!replica.problem.what.empty()) problems.push_back(replica.problem);

@@ -8,14 +8,16 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 // The active host's endpoint has the connections of all others.
-void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
-                        const Candidate* active, VolumePicture& volume) {
+void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& candidates,
+                        const ServerReport* active, VolumePicture& volume) {
   if (!spec.endpoint.exists()) return;
   EndpointStatus endpoint{.pool = spec.endpoint.pool,
                           .pause_after_ms = spec.endpoint.pause_after_ms,
                           .direct_port = spec.direct_port()};
-  for (const Candidate& one : candidates) {
+  for (const ServerReport& one : candidates) {
     if (!one.endpoint) {
       volume.server_status.notes.push_back(
           {absl::StrCat(one.name, " has no endpoint for volume ", volume.name),
@@ -30,7 +32,7 @@ void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
   volume.server_status.endpoint = endpoint;
 }
 
-void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& candidates,
                         bool is_paused, VolumePicture& volume) {
   if (spec.stopped || spec.endpoint.replicas == 0) return;
   if (!candidates.empty())
@@ -43,7 +45,7 @@ void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
                         "it needs a primary, and a host that runs no other replica",
                         process::Command({"status"})};
     }
-    for (const Candidate& one : candidates) {
+    for (const ServerReport& one : candidates) {
       if (is_paused || !one.replica || one.replica->index != index) continue;
       status = one.replica->status;
       status.address = one.Address(spec.endpoint.replica_port);
@@ -53,7 +55,7 @@ void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
   }
 }
 
-void AddCandidateStories(const Candidate& candidate, bool is_past, VolumePicture& volume) {
+void AddCandidateStories(const ServerReport& candidate, bool is_past, VolumePicture& volume) {
   ServerStatus& status = volume.server_status;
   if (!candidate.failure.what.empty()) {
     (is_past ? status.notes : status.problems).push_back(candidate.failure);
@@ -73,19 +75,19 @@ void AddCandidateStories(const Candidate& candidate, bool is_past, VolumePicture
 
 }  // namespace
 
-void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+void AddServerOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& candidates,
                       VolumePicture& volume) {
   ServerStatus& status = volume.server_status;
-  const Candidate* active = ActiveCandidateOf(candidates, volume.epoch);
-  const bool is_served = active != nullptr && active->phase == CandidatePhase::kServing;
+  const ServerReport* active = servers::ActiveCandidateOf(candidates, volume.epoch);
+  const bool is_served = active != nullptr && active->phase == servers::ServerPhase::kServing;
   const bool may_pause = !spec.stopped && spec.endpoint.pause_after_ms > 0;
-  const bool is_paused =
-      may_pause && !volume.mount.has_value() && IsPausedOnHosts(candidates, spec.generation);
-  const auto stands_by = [&spec](const Candidate& one) { return StandsBy(one, spec); };
+  const bool is_paused = may_pause && !volume.mount.has_value() &&
+                         servers::IsPausedEverywhere(candidates, spec.generation);
+  const auto stands_by = [&spec](const ServerReport& one) { return servers::StandsBy(one, spec); };
   const std::string title = absl::StrCat(spec.engine, " on volume ", volume.name);
   status.stopped = spec.stopped;
   volume.server = spec.engine;
-  for (const Candidate& candidate : candidates) {
+  for (const ServerReport& candidate : candidates) {
     const bool is_unfit = stands_by(candidate) && !candidate.is_fit();
     status.supervisors.push_back({.candidate = candidate.name,
                                   .active = &candidate == active,
@@ -108,7 +110,7 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
     status.notes.push_back({title + " has no standby", "no other host can take over",
                             EnableCandidateCommand(spec.engine, volume.name)});
   } else if (active != nullptr) {
-    const bool is_routine = may_pause && active->phase != CandidatePhase::kUnresponsive;
+    const bool is_routine = may_pause && active->phase != servers::ServerPhase::kUnresponsive;
     (is_routine ? status.notes : status.problems)
         .push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
                     "it does not accept clients now",

@@ -10,7 +10,7 @@
 namespace hexad::control {
 
 // REQUIRES: `volume` has its name and epoch.
-void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+void AddServerOnHosts(const ServerSpec& spec, const std::vector<servers::ServerReport>& candidates,
                       VolumePicture& volume);
 
 }  // namespace hexad::control

@@ -11,6 +11,7 @@
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/probe.h"
+#include "servers/supervisor_core.h"
 
 namespace hexad::launcher {
 namespace {
@@ -32,8 +33,9 @@ class StartWatch {
     const Mount mount = DescribeMount(local_.dir(), volume);
     const bool is_down = mount.state == ProcessState::kDown;
     const Clock::time_point now = Clock::now();
-    for (const SupervisorReport& report : LoadReports(local_.dir(), volume)) {
-      if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
+    for (const servers::ServerReport& report : LoadReports(local_.dir(), volume)) {
+      if (report.quorum == servers::WriteQuorum::kReached && (is_down || !mount.serves.empty()))
+        possible_ = now;
       if (report.generation != server.spec.run_generation()) continue;
       if (report.phase == servers::ServerPhase::kFailed && is_down) {
         return process::Failed(absl::StatusCode::kFailedPrecondition, report.failure);

@@ -139,7 +139,7 @@ void AddPostgresFindings(const ClusterDir& dir, const Serving& serving,
                                       "its mount did not respond in time",
                                       process::Command({"status"})});
   }
-  const control::ServerFindings found = inspection.get();
+  const servers::ServerFindings found = inspection.get();
   diagnosis.problems.insert(diagnosis.problems.end(), found.problems.begin(), found.problems.end());
   diagnosis.notes.insert(diagnosis.notes.end(), found.notes.begin(), found.notes.end());
 }
@@ -151,7 +151,7 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
   for (const std::string& volume : ServerNames(dir)) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
-    const std::vector<SupervisorReport> reports = LoadReports(dir, volume);
+    const std::vector<servers::ServerReport> reports = LoadReports(dir, volume);
     const bool is_up = std::ranges::any_of(reports, [&](const auto& report) {
       return report.phase == servers::ServerPhase::kServing &&
              report.generation == server->spec.run_generation();
@@ -161,7 +161,8 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
     const Serving serving = ServingOf(dir, *engine, *server);
     DiagnoseServer(*engine, *server, serving.recipe_dir, diagnosis);
     // Without a quorum, a read of its files could not even be interrupted.
-    if (engine->name == "postgres" && std::ranges::all_of(reports, &SupervisorReport::has_storage))
+    if (engine->name == "postgres" && std::ranges::count(reports, servers::WriteQuorum::kLost,
+                                                         &servers::ServerReport::quorum) == 0)
       AddPostgresFindings(dir, serving, diagnosis);
     if (!server->spec.shard.exists()) continue;
     const RunningServer shard{volume, server->spec, absl::StrCat("127.0.0.1:", server->spec.port)};

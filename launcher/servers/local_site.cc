@@ -40,6 +40,7 @@ namespace {
 using servers::ServerHealth;
 using servers::ServerObservation;
 using servers::ServerPhase;
+using servers::WriteQuorum;
 
 constexpr process::Millis kPortReleaseTimeout{1'000};
 constexpr process::Millis kEndpointRestartInterval{1'000};
@@ -130,16 +131,17 @@ class LocalSite final : public servers::ServerSite {
     const Mount mount = DescribeMount(dir(), volume_);
     ServerRun run = LoadServerRun(dir(), volume_);
     FollowSpec();
-    const std::vector<SupervisorReport> reports = LoadReports(dir(), volume_);
+    const std::vector<servers::ServerReport> reports = LoadReports(dir(), volume_);
     ServerObservation seen{.generation = server_.spec.run_generation(),
                            .should_run = !server_.spec.stopped && !is_exiting,
                            .has_storage = watch_->has_storage()};
-    std::string responsible = reports.empty() ? candidate_ : reports.front().candidate;
+    std::string responsible = reports.empty() ? candidate_ : reports.front().name;
     bool suspects_outage = start_failed || phase == ServerPhase::kUnresponsive;
-    for (const SupervisorReport& report : reports) {
-      if (report.candidate == run.candidate) responsible = run.candidate;
-      if (report.candidate != candidate_ && report.has_storage) seen.peer_has_storage = true;
-      if (!report.has_storage) suspects_outage = true;
+    for (const servers::ServerReport& report : reports) {
+      if (report.name == run.candidate) responsible = run.candidate;
+      const bool has_storage = report.quorum == WriteQuorum::kReached;
+      if (report.name != candidate_ && has_storage) seen.peer_has_storage = true;
+      if (!has_storage) suspects_outage = true;
     }
     watch_->RequireWriteQuorum(suspects_outage);
     seen.is_preferred = responsible == candidate_;
@@ -270,7 +272,7 @@ class LocalSite final : public servers::ServerSite {
     TellEndpoint(state.seen, state.phase);
     report_.generation = state.seen.generation;
     report_.phase = state.phase;
-    report_.has_storage = state.seen.has_storage;
+    report_.quorum = state.seen.has_storage ? WriteQuorum::kReached : WriteQuorum::kLost;
     report_.mount = process_ == nullptr ? 0 : process_->mount().pid;
     report_.failure = state.failure;
     report_.incident = state.incident;
@@ -305,7 +307,7 @@ class LocalSite final : public servers::ServerSite {
   std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
   std::filesystem::file_time_type record_written_;
   LeaseReturn lease_return_;
-  SupervisorReport report_;
+  servers::ServerReport report_;
   std::string published_;
   process::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
   process::Millis quiet_until_{};

@@ -51,7 +51,7 @@ absl::Status CheckNotMountedByUser(const ClusterDir& dir, const std::string& vol
 // A new generation ends the backoff, and makes the earlier failure obsolete.
 bool IsBackingOff(const ClusterDir& dir, const std::string& volume) {
   return std::ranges::any_of(LoadReports(dir, volume),
-                             [](const SupervisorReport& report) {
+                             [](const servers::ServerReport& report) {
                                return report.mount == 0 && !report.failure.what.empty();
                              }) &&
          dir.StateOf(volume) == ProcessState::kDown;

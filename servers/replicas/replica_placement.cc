@@ -6,19 +6,19 @@
 
 namespace hexad::servers {
 
-int PlaceReplica(std::vector<control::Candidate> hosts, const std::string& host, int replicas) {
-  const auto current = [replicas](const control::Candidate& one) {
+int PlaceReplica(std::vector<ServerReport> hosts, const std::string& host, int replicas) {
+  const auto current = [replicas](const ServerReport& one) {
     return one.replica && one.replica->index <= replicas ? one.replica->index : 0;
   };
   std::erase_if(hosts, [](const auto& one) { return !one.fitness; });  // of an older release
-  std::ranges::sort(hosts, {}, [&](const control::Candidate& one) {
-    const bool is_broken = !one.is_fit() || one.phase == control::CandidatePhase::kFailed;
+  std::ranges::sort(hosts, {}, [&](const ServerReport& one) {
+    const bool is_broken = !one.is_fit() || one.phase == ServerPhase::kFailed;
     return std::tuple(is_broken, one.is_active(), current(one) == 0, one.name);
   });
   hosts.resize(std::min<size_t>(hosts.size(), replicas));
   std::set<int> taken = {0};
   std::vector<std::string> without;
-  for (const control::Candidate& one : hosts) {
+  for (const ServerReport& one : hosts) {
     if (!taken.insert(current(one)).second) {
       without.push_back(one.name);
     } else if (one.name == host) {

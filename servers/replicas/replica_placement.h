@@ -11,6 +11,6 @@ namespace hexad::servers {
 
 // The index of the replica that `host` should run, from 1; 0 for none. Standbys come before the
 // active host, and a replica stays where it is if it can.
-int PlaceReplica(std::vector<control::Candidate> hosts, const std::string& host, int replicas);
+int PlaceReplica(std::vector<ServerReport> hosts, const std::string& host, int replicas);
 
 }  // namespace hexad::servers

@@ -166,9 +166,9 @@ class CloneManager {
   void FollowCandidates() {
     const std::vector<proto::Caller> callers = watch_.callers();
     for (auto& [volume, clone] : clones_) {
-      control::Candidate own{
-          .endpoint = control::CandidateEndpoint{.wants_server = clone.paused_generation == 0}};
-      for (const control::Candidate& host : control::CandidatesOf(callers, volume)) {
+      servers::ServerReport own{
+          .endpoint = servers::CandidateEndpoint{.wants_server = clone.paused_generation == 0}};
+      for (const servers::ServerReport& host : control::CandidatesOf(callers, volume)) {
         if (host.name == options_.advertise) {
           own = host;
         } else if (host.is_active() || (host.endpoint && host.endpoint->wants_server)) {

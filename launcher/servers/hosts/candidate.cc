@@ -68,7 +68,6 @@ class HostSite final : public servers::ServerSite {
 
  private:
   using Action = servers::SupervisorCore::Action;
-  using Phase = control::CandidatePhase;
 
   struct MountRun {
     enum class Stage { kStandby, kStarted, kServed };
@@ -99,7 +98,7 @@ class HostSite final : public servers::ServerSite {
     FollowRegister();
     HostCheck::Subject subject{.spec = spec_, .report = report_};
     if (run_) subject.mount = run_->process->mount();
-    if (run_ && report_.phase == Phase::kServing) {
+    if (run_ && report_.phase == ServerPhase::kServing) {
       const std::vector<int> pids = run_->process->Pids();
       if (pids.size() > 1) subject.server = pids[1];
     }
@@ -132,10 +131,9 @@ class HostSite final : public servers::ServerSite {
                               latest.run_generation() == spec_.run_generation();
     spec_ = latest;
     if (!keeps_server) ++revision_;
-    const bool yields = spec_.adjusted_in == spec_.generation &&
-                        std::ranges::count(spec_.yielding, options_.advertise) > 0;
-    held_until_ = control::IsHeld(spec_) || yields ? MonotonicMillis() + control::kHoldTimeout
-                                                   : process::Millis();
+    held_until_ = control::HoldsDown(spec_, options_.advertise)
+                      ? MonotonicMillis() + process::Millis(control::kHoldTimeout.millis())
+                      : process::Millis();
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
@@ -216,7 +214,7 @@ class HostSite final : public servers::ServerSite {
           PortIsFree(serving.port)
               ? ""
               : absl::StrCat("port ", serving.port, " is in use, so this host cannot take over");
-    } else if (report_.phase == Phase::kServing) {
+    } else if (report_.phase == ServerPhase::kServing) {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
@@ -296,26 +294,17 @@ class HostSite final : public servers::ServerSite {
     if (action == Action::kKillMount) run_->process->KillMount();
   }
 
-  Phase ReportedPhase(ServerPhase phase) const {
-    if (!run_) return phase == ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
-    if (run_->stage == MountRun::Stage::kStandby) return Phase::kStandby;
-    if (endpoint_.delays_stop()) return Phase::kStopping;
-    switch (phase) {
-      case ServerPhase::kServing:
-        return Phase::kServing;
-      case ServerPhase::kUnresponsive:
-        return Phase::kUnresponsive;
-      case ServerPhase::kStopping:
-      case ServerPhase::kStopOverdue:
-        return Phase::kStopping;
-      default:
-        return Phase::kStarting;
-    }
+  ServerPhase ReportedPhase(ServerPhase phase) const {
+    if (!run_) return phase == ServerPhase::kFailed ? ServerPhase::kFailed : ServerPhase::kIdle;
+    if (run_->stage == MountRun::Stage::kStandby) return ServerPhase::kStandby;
+    if (endpoint_.delays_stop() || phase == ServerPhase::kStopOverdue)
+      return ServerPhase::kStopping;
+    return std::max(phase, ServerPhase::kStarting);
   }
 
-  control::CandidateOptionReport StepOptions() {
-    control::CandidateOptionReport options{.state = control::OptionState::kPending};
-    if (run_ && run_->revision == revision_ && report_.phase == Phase::kServing) {
+  servers::CandidateOptionReport StepOptions() {
+    servers::CandidateOptionReport options{.state = servers::OptionState::kPending};
+    if (run_ && run_->revision == revision_ && report_.phase == ServerPhase::kServing) {
       const OptionResult result = run_->options.Step(*run_->process, spec_);
       Warn("options", result.problem);
       options = {result.state, process::ProblemOf(result.problem)};
@@ -325,12 +314,12 @@ class HostSite final : public servers::ServerSite {
   }
 
   bool Publish(const servers::SupervisorState& state) override {
-    const Phase phase = ReportedPhase(state.phase);
+    const ServerPhase phase = ReportedPhase(state.phase);
     if (std::exchange(report_.phase, phase) != phase) {
       Log(absl::StrCat("volume ", options_.volume, ": ", NameOf(phase)));
       report_.notice.clear();
       report_.findings = {};
-      if (phase == Phase::kServing && run_) CheckRun(*run_);
+      if (phase == ServerPhase::kServing && run_) CheckRun(*run_);
     }
     report_.generation = spec_.generation;
     report_.epoch = run_ ? run_->process->epoch().value_or(EpochId()).number : 0;
@@ -350,7 +339,7 @@ class HostSite final : public servers::ServerSite {
   }
 
   void SendReport() {
-    control::Candidate report = report_;
+    servers::ServerReport report = report_;
     if (report.notice.empty()) report.notice = process::ProblemOf(endpoint_.problem()).what;
     control::AnnounceCandidate(options_.volume, report);
     // The read carries the report. After a takeover it also shows whether our spec is still current.
@@ -380,7 +369,7 @@ class HostSite final : public servers::ServerSite {
   bool knows_spec_ = false;
   uint64_t revision_ = 0;
   std::optional<MountRun> run_;
-  control::Candidate report_{.name = options_.advertise, .is_clone = options_.is_clone};
+  servers::ServerReport report_{.name = options_.advertise, .is_clone = options_.is_clone};
   std::string refreshed_for_;
   std::string engine_version_;
   std::map<std::string, absl::Status> warned_;  // by topic

@@ -30,12 +30,12 @@ metrics::MetricsServer::Families CandidateMetrics::Collect() {
     const auto add = [&](const char* metric, const char* help, bool value) {
       metrics::AddSample(metric, help, {{"volume", name}}, value ? 1 : 0, families);
     };
-    const control::Candidate& own = volume.own;
+    const servers::ServerReport& own = volume.own;
     add("hexad_server_up", "1 if this host's database server responds",
-        own.phase == control::CandidatePhase::kServing);
+        own.phase == servers::ServerPhase::kServing);
     add("hexad_server_wanted", "1 if the server should run on some host", volume.is_wanted);
     add("hexad_server_standby", "1 if this host waits to take over",
-        own.phase == control::CandidatePhase::kStandby && own.is_fit());
+        own.phase == servers::ServerPhase::kStandby && own.is_fit());
     add("hexad_server_unfit", "1 if this host could not start the server", !own.is_fit());
     if (volume.endpoint) AddEndpointMetrics(name, *volume.endpoint, families);
     if (!own.replica) continue;
@@ -46,11 +46,11 @@ metrics::MetricsServer::Families CandidateMetrics::Collect() {
   return families;
 }
 
-void CandidateMetrics::Set(const std::string& volume, const control::Candidate& own,
+void CandidateMetrics::Set(const std::string& volume, const servers::ServerReport& own,
                            const control::ServerSpec& spec,
                            const std::optional<endpoint::EndpointState>& state) {
   const bool is_paused = spec.endpoint.pause_after_ms > 0 && !own.is_active() &&
-                         own.phase != control::CandidatePhase::kFailed && own.endpoint &&
+                         own.phase != servers::ServerPhase::kFailed && own.endpoint &&
                          own.endpoint->upstream_epoch == 0 && !own.endpoint->wants_server;
   const absl::MutexLock lock(&mutex_);
   Volume& shown = volumes_[volume] = {own, !spec.stopped && !is_paused, state};

@@ -25,7 +25,7 @@ class CandidateMetrics {
   ~CandidateMetrics() { server_->StopRefreshing(); }
 
   // A volume's gauges are absent until the first call.
-  void Set(const std::string& volume, const control::Candidate& own,
+  void Set(const std::string& volume, const servers::ServerReport& own,
            const control::ServerSpec& spec,
            const std::optional<endpoint::EndpointState>& state = {});
   // It shows as stopped for some scrapes, because HexadServerDown goes by the last value.
@@ -35,7 +35,7 @@ class CandidateMetrics {
 
  private:
   struct Volume {
-    control::Candidate own = {};
+    servers::ServerReport own = {};
     bool is_wanted = false;
     std::optional<endpoint::EndpointState> endpoint = {};
     process::Millis shown_until = process::Millis::max();

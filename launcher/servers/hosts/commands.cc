@@ -29,9 +29,9 @@
 namespace hexad::launcher {
 namespace {
 
-using control::Candidate;
 using control::ServerRegister;
 using control::ServerSpec;
+using servers::ServerReport;
 
 absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std::string& engine,
                                       const std::string& volume) {
@@ -45,19 +45,19 @@ absl::StatusOr<ServerSpec> ReadSpecOf(const control::Cluster& cluster, const std
 // REQUIRES: the first candidate serves, unless the server is paused.
 absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
                                                     const SavedServer& server, const Engine& engine,
-                                                    const std::vector<Candidate>& candidates) {
+                                                    const std::vector<ServerReport>& candidates) {
   RemoteServer remote{.hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
   std::vector<std::string> standbys;
-  for (const Candidate& candidate : candidates) {
+  for (const ServerReport& candidate : candidates) {
     remote.hosts.push_back(candidate.name);
-    if (control::StandsBy(candidate, server.spec) && candidate.is_fit())
+    if (servers::StandsBy(candidate, server.spec) && candidate.is_fit())
       standbys.push_back(candidate.name);
-    if (candidate.phase == control::CandidatePhase::kFailed) {
+    if (candidate.phase == servers::ServerPhase::kFailed) {
       launcher.options().say(
           absl::StrCat("warning: ", candidate.failure.what, ".  Next: ", candidate.failure.next));
     }
   }
-  const Candidate& active = candidates.front();
+  const ServerReport& active = candidates.front();
   if (!active.notice.empty()) launcher.options().say(active.notice);
   std::string others = standbys.empty() ? "no host stands by" : standbys.back() + " stands by";
   if (standbys.size() > 1) {
@@ -109,7 +109,7 @@ bool BlamesSettings(const control::Cluster& cluster, const SavedServer& server,
   if (!absl::IsUnavailable(waited) && !absl::IsDeadlineExceeded(waited))
     return absl::IsFailedPrecondition(waited);
   const auto candidates = control::ListCandidates(cluster, server.volume);
-  return candidates.ok() && std::ranges::any_of(*candidates, [&](const Candidate& one) {
+  return candidates.ok() && std::ranges::any_of(*candidates, [&](const ServerReport& one) {
            return one.generation == server.spec.generation && !one.failure.what.empty();
          });
 }
@@ -138,8 +138,8 @@ absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::
                                                                  const std::string& volume) {
   constexpr process::Millis kFindMountTimeout{2'000};
   ASSIGN_OR_RETURN(auto callers, control::ListCallers(cluster, kFindMountTimeout));
-  const std::vector<Candidate> candidates = control::CandidatesOf(callers, volume);
-  if (std::ranges::any_of(candidates, &Candidate::is_active)) return std::nullopt;
+  const std::vector<ServerReport> candidates = control::CandidatesOf(callers, volume);
+  if (std::ranges::any_of(candidates, &ServerReport::is_active)) return std::nullopt;
   std::erase_if(callers, [&](const proto::Caller& caller) {
     return caller.volume != volume || !caller.connected;
   });
@@ -169,8 +169,8 @@ absl::Status HoldServerOnHosts(const control::Cluster& cluster, SavedServer& ser
   spec.upgrade = {};
   ASSIGN_OR_RETURN(const auto held, ServerRegister(cluster, server.volume).Advance(spec));
   server.spec = held;
-  const absl::Status stopped =
-      control::AwaitNoServer(cluster, server.volume, control::kHoldTimeout / 2);
+  const absl::Status stopped = control::AwaitNoServer(
+      cluster, server.volume, process::Millis(control::kHoldTimeout.millis() / 2));
   return absl::IsDeadlineExceeded(stopped) ? absl::OkStatus() : stopped;
 }
 
@@ -180,12 +180,12 @@ absl::Status ReleaseServerOnHosts(const control::Cluster& cluster, SavedServer& 
   return released.status();
 }
 
-absl::StatusOr<std::vector<Candidate>> AwaitSuccessor(const control::Cluster& cluster,
-                                                      SavedServer& server) {
+absl::StatusOr<std::vector<ServerReport>> AwaitSuccessor(const control::Cluster& cluster,
+                                                         SavedServer& server) {
   // The backtrack's epoch, or already the successor's.
   ASSIGN_OR_RETURN(const auto view, control::VolumeView::Of(cluster, server.volume));
   ASSIGN_OR_RETURN(auto candidates, control::ListCandidates(cluster, server.volume));
-  const auto has_failed = [](const Candidate& one) { return !one.failure.what.empty(); };
+  const auto has_failed = [](const ServerReport& one) { return !one.failure.what.empty(); };
   if (!candidates.empty() && std::ranges::all_of(candidates, has_failed)) {
     ASSIGN_OR_RETURN(const auto retried,
                      ServerRegister(cluster, server.volume).Advance(server.spec));
@@ -278,7 +278,8 @@ absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::stri
   ASSIGN_OR_RETURN(const ServerSpec spec,
                    control::SwitchOver(launcher.cluster(), volume, before, host));
   auto server = AwaitServerOnHosts(launcher, {.volume = volume, .spec = spec}, 0);
-  if (!server.ok() || server->address == Candidate{.name = host}.Address(spec.port)) return server;
+  if (!server.ok() || server->address == ServerReport{.name = host}.Address(spec.port))
+    return server;
   return process::Failed(
       absl::StatusCode::kUnavailable,
       {host + " did not take over", server->summary, control::CandidateLogCommand(host, volume)});
@@ -341,7 +342,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   }
   if (!candidates->front().notice.empty()) launcher.options().say(candidates->front().notice);
   result.address = candidates->front().Address(server.spec.port);
-  for (const Candidate& one : *candidates) {
+  for (const ServerReport& one : *candidates) {
     if (holds && one.endpoint) result.waited = result.waited.value_or(0) + one.endpoint->waited;
   }
   const auto replicas = control::AwaitHostReplicas(cluster, volume, server.spec);

@@ -109,7 +109,7 @@ void HostCheck::HandleFailedDisk(const std::string& why, int seconds) {
   result_.fitness.obstacle = {"", why, "repair that disk; the host then stands by again"};
   // A clean stop would wait for the disk. The keeper kills the server. It may have exited already.
   if (seconds >= kGiveUpServerAfter && subject_.mount &&
-      control::HasSuccessor(HeardPeers(), subject_.spec)) {
+      servers::HasSuccessor(HeardPeers(), subject_.spec)) {
     Signal(*subject_.mount, SIGKILL).IgnoreError();
   }
   if (std::exchange(has_stepped_, false)) return;
@@ -125,7 +125,7 @@ HostCheck::Result HostCheck::Examine(const Subject& subject) {
   if (engine == nullptr || subject.spec.stopped) return result;
   program_dirs_ = ProgramDirsOnHost(options_, engine->name);
   const Peers peers = HeardPeers();
-  const control::Candidate* active = control::ActiveCandidateOf(peers);
+  const servers::ServerReport* active = servers::ActiveCandidateOf(peers);
   if (subject.server != 0) {
     ExamineServer(*engine, subject, result);
     const absl::Status told = shard_peers_.Step(subject.spec.shard, subject.report.epoch,
@@ -170,7 +170,7 @@ std::optional<process::Problem> HostCheck::FindObstacle(const Engine& engine, in
                             "install its bundle again"};
   if (!engine.IsInstalled(*program_dirs_))
     return process::Problem{"", engine.title + " is not installed", engine.install};
-  for (const control::Candidate& peer : peers) {
+  for (const servers::ServerReport& peer : peers) {
     if (bundle == 0 || !peer.fitness || peer.fitness->bundle <= bundle) continue;
     return process::Problem{
         "",

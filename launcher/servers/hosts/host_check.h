@@ -26,12 +26,12 @@ class HostCheck {
  public:
   struct Subject {
     control::ServerSpec spec = {};
-    control::Candidate report = {};
+    servers::ServerReport report = {};
     std::optional<ProcessIdentity> mount = {};
     pid_t server = 0;  // while it serves
   };
   struct Result {
-    control::HostFitness fitness = {};
+    servers::HostFitness fitness = {};
     std::string notice = {};
     bool disk_failed = false;
   };
@@ -43,7 +43,7 @@ class HostCheck {
   Result Exchange(Subject subject);
 
  private:
-  using Peers = std::vector<control::Candidate>;
+  using Peers = std::vector<servers::ServerReport>;
 
   void Run();
   Peers HeardPeers() const;
@@ -61,7 +61,7 @@ class HostCheck {
   PeerAddresses shard_peers_;  // only for Examine
 
   // Only for Examine. The needs outlast a pause of the server, but not a change of its settings.
-  control::ServerNeeds needs_;
+  servers::ServerNeeds needs_;
   uint64_t needs_generation_ = 0;
   pid_t server_ = 0;
   absl::StatusOr<std::vector<std::string>> program_dirs_;

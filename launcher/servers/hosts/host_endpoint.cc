@@ -18,7 +18,7 @@
 namespace hexad::launcher {
 namespace {
 
-using control::Candidate;
+using servers::ServerReport;
 
 // Other hosts learn of a stop within two of their polls.
 constexpr process::Millis kPeerNoticeTimeout{3'000};
@@ -153,7 +153,7 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   if (has_pool_) pool_log_.Relay();
   auto peers = watch_->latest();
   if (peers) std::erase_if(*peers, [&](const auto& one) { return one.name == options_.advertise; });
-  const std::vector<Candidate> heard = peers.value_or(std::vector<Candidate>());
+  const std::vector<ServerReport> heard = peers.value_or(std::vector<ServerReport>());
   const bool is_pausing = StepPause(spec, own);
   const endpoint::EndpointState state = endpoint_->state();
 
@@ -173,7 +173,7 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
   pools_.Step(endpoint_->state(), now);
   Report(decision, spec.endpoint.pause_after_ms > 0);
   if (may_run_ || own.has_volume || replica() || state.clients > 0 || !report_.has_served ||
-      !problem().ok() || control::ActiveCandidateOf(heard) != nullptr) {
+      !problem().ok() || servers::ActiveCandidateOf(heard) != nullptr) {
     used_at_ = now;
   }
   watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
@@ -204,7 +204,7 @@ bool HostEndpoint::StepPause(const control::ServerSpec& spec, const OwnServer& o
 }
 
 bool HostEndpoint::StepReaders(const control::ServerSpec& spec, const OwnServer& own,
-                               std::vector<Candidate> hosts) {
+                               std::vector<ServerReport> hosts) {
   if (!endpoint_) return false;
   hosts.push_back(own.report);
   if (own.is_exiting) {
@@ -216,7 +216,7 @@ bool HostEndpoint::StepReaders(const control::ServerSpec& spec, const OwnServer&
   endpoint_->SetDrainTimeout(Duration::Millis(has_pool_ ? DrainTimeout(true).count() : 0));
   reader_error_.Update(readers_.Offer(spec, hosts, *endpoint_));
   return std::ranges::any_of(
-      hosts, [](const Candidate& one) { return one.replica && one.replica->is_used; });
+      hosts, [](const ServerReport& one) { return one.replica && one.replica->is_used; });
 }
 
 void HostEndpoint::StopAccepting() {
@@ -234,7 +234,7 @@ bool HostEndpoint::SuspendIfUnused(process::Millis now) {
   return endpoint_->state().clients == 0;
 }
 
-bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers,
+bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<ServerReport>& peers,
                             process::Millis now) {
   if (!endpoint_ || !own.must_stop || !own.is_ready) {
     stop_began_.reset();
@@ -245,7 +245,7 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
   if (!stop_began_) stop_began_ = now;
   delays_stop_ = true;
   // A client that waited here would be lost when this process exits.
-  const auto sends_us_clients = [&](const Candidate& peer) {
+  const auto sends_us_clients = [&](const ServerReport& peer) {
     return peer.endpoint && peer.endpoint->upstream_epoch == own.epoch;
   };
   if (!drain_began_ && own.is_exiting && now - *stop_began_ < kPeerNoticeTimeout &&
@@ -266,11 +266,11 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
 }
 
 // A lost host closes nothing. Its clients must reconnect, because only that wakes another server.
-void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool has_server,
+void HostEndpoint::CloseLostSessions(const std::vector<ServerReport>& peers, bool has_server,
                                      process::Millis now) {
   constexpr process::Millis kGrace{2'000};  // with the silence before it, longer than a lease
   if (!endpoint_ || last_peer_.empty()) return;
-  if (std::ranges::count(peers, last_peer_, &Candidate::name) > 0) {
+  if (std::ranges::count(peers, last_peer_, &ServerReport::name) > 0) {
     last_peer_heard_ = now;
   } else if (has_server || now - last_peer_heard_ >= kGrace) {
     endpoint_->Remove(endpoint::kWriterIndex);
@@ -293,7 +293,7 @@ void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServe
     backend.pids = own.pids;
     backend.source = "127.0.0.2";  // MariaDB and Redis take 127.0.0.1 for a local client
   } else {
-    backend.address = Candidate{.name = upstream->host}.Address(upstream->port);
+    backend.address = ServerReport{.name = upstream->host}.Address(upstream->port);
   }
   route_error_ = endpoint_->Offer(backend);
   if (route_error_.ok()) {

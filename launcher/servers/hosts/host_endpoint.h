@@ -28,8 +28,8 @@ struct OwnServer {
   std::vector<int> pids = {};
   int port = 0;
   uint32_t epoch = 0;
-  control::Candidate report = {};   // of the last step
-  process::Millis spec_asked_at{};  // RegisterWatch::asked_at
+  servers::ServerReport report = {};  // of the last step
+  process::Millis spec_asked_at{};    // RegisterWatch::asked_at
 };
 
 class HostEndpoint {
@@ -47,8 +47,8 @@ class HostEndpoint {
   // As of the last step.
   bool may_run() const { return may_run_; }          // false while the server pauses or is paused
   bool delays_stop() const { return delays_stop_; }  // its clients are still leaving
-  const control::CandidateEndpoint& report() const { return report_; }
-  std::optional<control::CandidateReplica> replica() const { return readers_.report(); }
+  const servers::CandidateEndpoint& report() const { return report_; }
+  std::optional<servers::CandidateReplica> replica() const { return readers_.report(); }
   // Others could not reach a server on this host.
   const absl::Status& listen_error() const { return listen_error_; }
   absl::Status problem() const;
@@ -62,13 +62,13 @@ class HostEndpoint {
   void StopAccepting();
   // Returns whether any replica has clients, which the active host does not see.
   bool StepReaders(const control::ServerSpec& spec, const OwnServer& own,
-                   std::vector<control::Candidate> hosts);
+                   std::vector<servers::ServerReport> hosts);
   // Returns whether our server is idle, and has no objection to a pause.
   bool StepPause(const control::ServerSpec& spec, const OwnServer& own);
   // Returns whether our server still gets new clients.
-  bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
+  bool StepStop(const OwnServer& own, const std::vector<servers::ServerReport>& peers,
                 process::Millis now);
-  void CloseLostSessions(const std::vector<control::Candidate>& peers, bool has_server,
+  void CloseLostSessions(const std::vector<servers::ServerReport>& peers, bool has_server,
                          process::Millis now);
   void Route(const std::optional<Upstream>& upstream, const OwnServer& own, process::Millis now);
   void Report(const HostRouter::Decision& decision, bool may_pause);
@@ -95,7 +95,7 @@ class HostEndpoint {
   uint64_t wakes_ = 0;
   bool may_run_ = true;
   bool delays_stop_ = false;
-  control::CandidateEndpoint report_;
+  servers::CandidateEndpoint report_;
   absl::Status listen_error_;
   absl::Status route_error_;
   absl::Status reader_error_;

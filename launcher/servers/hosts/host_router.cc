@@ -6,8 +6,8 @@
 namespace hexad::launcher {
 
 HostRouter::Decision HostRouter::Step(const Input& input, process::Millis now) {
-  using control::Candidate;
-  using Phase = control::CandidatePhase;
+  using servers::ServerReport;
+  using Phase = servers::ServerPhase;
   const control::ServerSpec& spec = input.spec;
   const uint64_t generation = control::ServingGeneration(spec);
   if (std::exchange(generation_, generation) != generation) {
@@ -19,11 +19,11 @@ HostRouter::Decision HostRouter::Step(const Input& input, process::Millis now) {
     own_epoch_ = input.own->epoch;
     own_epoch_until_ = now + kOwnEpochKeptFor;
   }
-  static const std::vector<Candidate> kNobody;
-  const std::vector<Candidate>& peers = input.peers ? *input.peers : kNobody;
+  static const std::vector<ServerReport> kNobody;
+  const std::vector<ServerReport>& peers = input.peers ? *input.peers : kNobody;
   // Another host may still send us clients for our epoch. Passing them only to newer ones makes no loop.
-  const Candidate* active =
-      control::ActiveCandidateOf(peers, now < own_epoch_until_ ? own_epoch_ + 1 : 0);
+  const ServerReport* active =
+      servers::ActiveCandidateOf(peers, now < own_epoch_until_ ? own_epoch_ + 1 : 0);
   Decision decision{.upstream = input.own};
   if (!input.own && active != nullptr && active->generation >= generation &&
       (active->phase == Phase::kServing || active->phase == Phase::kUnresponsive)) {
@@ -32,7 +32,7 @@ HostRouter::Decision HostRouter::Step(const Input& input, process::Millis now) {
     if (port != 0) decision.upstream = Upstream{active->name, port, active->epoch};
   }
   bool peer_wants_server = false;
-  for (const Candidate& peer : peers) {
+  for (const ServerReport& peer : peers) {
     if (peer.generation < generation || !peer.endpoint) continue;
     has_served_ = has_served_ || peer.endpoint->has_served;
     peer_wants_server = peer_wants_server || peer.endpoint->wants_server;

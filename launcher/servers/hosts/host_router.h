@@ -30,7 +30,7 @@ class HostRouter {
   struct Input {
     const control::ServerSpec& spec;
     // The other hosts' reports, which may be seconds old. Nothing until the nodes have responded.
-    const std::optional<std::vector<control::Candidate>>& peers;
+    const std::optional<std::vector<servers::ServerReport>>& peers;
     std::optional<Upstream> own = {};  // if this host's server takes clients
     bool has_waiting_client = false;
   };

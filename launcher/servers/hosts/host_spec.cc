@@ -99,12 +99,12 @@ std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std
 }
 
 absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
-                                    const std::vector<control::Candidate>& candidates) {
+                                    const std::vector<servers::ServerReport>& candidates) {
   const Engine* engine = FindEngine(spec.engine);
   const bool has_rules =
       engine != nullptr &&
       std::ranges::count(engine->parse(spec.options), "hexad.hba", &ServerOption::name) > 0;
-  for (const control::Candidate& candidate : candidates) {
+  for (const servers::ServerReport& candidate : candidates) {
     if (has_rules && !candidate.fitness) {
       return process::Refused({candidate.name + " would ignore hexad.hba",
                                "it runs an older release",

@@ -24,6 +24,6 @@ std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std
 
 // Refuses an endpoint or access rules while a host would ignore them.
 absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
-                                    const std::vector<control::Candidate>& candidates);
+                                    const std::vector<servers::ServerReport>& candidates);
 
 }  // namespace hexad::launcher

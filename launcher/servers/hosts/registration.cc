@@ -19,17 +19,17 @@
 namespace hexad::launcher {
 namespace {
 
-using control::Candidate;
 using control::ServerSpec;
+using servers::ServerReport;
 
 constexpr uint32_t kClonesOnHostsLevel = 3;  // also for replicas
 constexpr Duration kListSpecsTimeout = Duration::Seconds(3);
 
 // A new generation then ends their backoff.
-bool AreBackingOff(const std::vector<Candidate>& candidates) {
-  return std::ranges::none_of(candidates, &Candidate::is_active) &&
+bool AreBackingOff(const std::vector<ServerReport>& candidates) {
+  return std::ranges::none_of(candidates, &ServerReport::is_active) &&
          std::ranges::any_of(candidates,
-                             [](const Candidate& one) { return !one.failure.what.empty(); });
+                             [](const ServerReport& one) { return !one.failure.what.empty(); });
 }
 
 size_t CountManagers(const std::vector<proto::Caller>& callers) {
@@ -58,7 +58,7 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   const bool is_listed = listed != deployment.servers.end();
   if (is_listed && spec.port == 0 && spec.engine == listed->engine) spec.port = listed->port;
   const bool has_units =
-      !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &Candidate::is_clone);
+      !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &ServerReport::is_clone);
   if (is_listed && !has_units && spec.clone_id != 0) {
     return process::Refused(
         {"no host has a unit for volume " + before.volume + " yet", "it keeps running as a clone",
@@ -134,7 +134,7 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
   ASSIGN_OR_RETURN(const auto callers, control::ListReporters(cluster));
-  const std::vector<Candidate> candidates = control::CandidatesOf(callers, volume);
+  const std::vector<ServerReport> candidates = control::CandidatesOf(callers, volume);
   ASSIGN_OR_RETURN(ServerSpec before, ReadSpecToReplace(cluster, volume));
   ASSIGN_OR_RETURN(ServerSpec after,
                    ChooseCandidates(launcher, *engine, {volume, before}, callers));

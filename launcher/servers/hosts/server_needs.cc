@@ -72,7 +72,7 @@ std::string ParseEngineVersion(const std::string& text) {
 }
 
 std::optional<process::Problem> FindUnmetNeed(const Engine& engine, const std::string& version,
-                                              const control::ServerNeeds& needs) {
+                                              const servers::ServerNeeds& needs) {
   if (!needs.version.empty() && !CanOpenDataOf(engine, version, needs.version)) {
     return process::Problem{
         "",

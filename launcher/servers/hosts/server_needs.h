@@ -27,6 +27,6 @@ std::string ParseEngineVersion(const std::string& text);
 
 // `version` is this host's. The story's `what` is empty.
 std::optional<process::Problem> FindUnmetNeed(const Engine& engine, const std::string& version,
-                                              const control::ServerNeeds& needs);
+                                              const servers::ServerNeeds& needs);
 
 }  // namespace hexad::launcher

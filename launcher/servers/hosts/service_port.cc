@@ -26,11 +26,11 @@ ServicePort::ServicePort(const CandidateOptions& options, const control::Connect
       forwarder_(std::move(forwarder)) {}
 
 absl::Status ServicePort::Step(const control::ServerSpec& spec, process::Millis now) {
-  using Phase = control::CandidatePhase;
+  using Phase = servers::ServerPhase;
   const bool is_awaited = !spec.stopped && endpoint_.state().waiting > 0;
   watch_.SetInterval(process::Millis(is_awaited ? 100 : 1'000));
-  const auto hosts = watch_.latest().value_or(std::vector<control::Candidate>());
-  const control::Candidate* host = control::ActiveCandidateOf(hosts);
+  const auto hosts = watch_.latest().value_or(std::vector<servers::ServerReport>());
+  const servers::ServerReport* host = servers::ActiveCandidateOf(hosts);
   if (host != nullptr && host->phase != Phase::kServing && host->phase != Phase::kUnresponsive)
     host = nullptr;
   if (spec.endpoint.exists()) host = &self_;                    // which also wakes the server

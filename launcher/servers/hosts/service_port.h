@@ -23,7 +23,7 @@ class ServicePort {
   absl::Status Step(const control::ServerSpec& spec, process::Millis now);
 
  private:
-  const control::Candidate self_;
+  const servers::ServerReport self_;
   const int port_;
   control::CandidateWatch watch_;
   const std::unique_ptr<endpoint::Forwarder> forwarder_;

@@ -11,17 +11,17 @@
 namespace hexad::launcher {
 namespace {
 
-using control::Candidate;
-using control::CandidateOptionReport;
-using control::OptionState;
 using control::ServerSpec;
+using servers::CandidateOptionReport;
+using servers::OptionState;
+using servers::ServerReport;
 
 // The standby of an older release would keep the previous options.
-bool CanTryOptions(const std::vector<Candidate>& candidates) {
-  const Candidate* active = control::ActiveCandidateOf(candidates);
-  return active != nullptr && active->phase == control::CandidatePhase::kServing &&
-         std::ranges::all_of(candidates, [](const Candidate& one) {
-           return one.options || one.phase < control::CandidatePhase::kStandby;
+bool CanTryOptions(const std::vector<ServerReport>& candidates) {
+  const ServerReport* active = servers::ActiveCandidateOf(candidates);
+  return active != nullptr && active->phase == servers::ServerPhase::kServing &&
+         std::ranges::all_of(candidates, [](const ServerReport& one) {
+           return one.options || !(one.is_active() || one.phase == servers::ServerPhase::kStandby);
          });
 }
 
@@ -44,7 +44,7 @@ absl::StatusOr<CandidateOptionReport> AwaitOptionReport(const control::Cluster& 
       [&]() -> absl::StatusOr<bool> {
         std::this_thread::sleep_for(process::Millis(50));
         ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(cluster, volume));
-        const Candidate* active = control::ActiveCandidateOf(candidates);
+        const ServerReport* active = servers::ActiveCandidateOf(candidates);
         if (active == nullptr || !active->options || active->generation > generation) return true;
         if (active->generation < generation || active->options->state == OptionState::kPending)
           return false;
@@ -64,7 +64,7 @@ absl::StatusOr<bool> TryOptionsOnHosts(const control::Cluster& cluster, const st
   ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(cluster, volume));
   if (!CanTryOptions(candidates)) return !differ;
   // Otherwise a command was killed during its trial, and this one finishes that.
-  if (!differ && control::ActiveCandidateOf(candidates)->options->state == OptionState::kApplied)
+  if (!differ && servers::ActiveCandidateOf(candidates)->options->state == OptionState::kApplied)
     return true;
   const std::vector<std::string> previous = current.options;
   if (differ) {

@@ -17,7 +17,7 @@ pid_t ServingMount(const ClusterDir& dir, const std::string& volume,
                    const control::ServerSpec& spec) {
   const Mount mount = DescribeMount(dir, volume);
   if (spec.stopped || mount.state != ProcessState::kUp) return 0;
-  for (const SupervisorReport& report : LoadReports(dir, volume)) {
+  for (const servers::ServerReport& report : LoadReports(dir, volume)) {
     if (report.phase == servers::ServerPhase::kServing && report.mount == mount.process.pid &&
         report.generation == spec.run_generation())
       return report.mount;
@@ -44,11 +44,11 @@ absl::StatusOr<bool> TryLocalOptions(const LocalCluster& local, const control::S
       running.serving.options,
       SecretStore(dir.secrets_folder(), after.volume).Reveal(*engine, after.spec.options));
   const OptionResult result = ChangeRunningOptions(*engine, std::move(running));
-  if (result.state == control::OptionState::kRefused) return result.problem;
-  if (local.options().interrupted() && result.state != control::OptionState::kApplied)
+  if (result.state == servers::OptionState::kRefused) return result.problem;
+  if (local.options().interrupted() && result.state != servers::OptionState::kApplied)
     return absl::CancelledError("interrupted");
   if (!result.problem.ok()) local.options().say(std::string(result.problem.message()));
-  if (result.state != control::OptionState::kApplied) return false;
+  if (result.state != servers::OptionState::kApplied) return false;
   after.spec = adjusted;
   RETURN_IF_ERROR(CommitServer(local, after));
   // A server that has crashed since may have started again with the previous options.

@@ -6,7 +6,7 @@
 namespace hexad::launcher {
 
 OptionResult OptionFollower::Step(const ServerProcess& run, const control::ServerSpec& spec) {
-  using control::OptionState;
+  using servers::OptionState;
   if (attempt_.valid()) {
     if (attempt_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
     result_ = attempt_.get();

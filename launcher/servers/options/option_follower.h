@@ -22,8 +22,8 @@ class OptionFollower {
   OptionResult Step(const ServerProcess& run, const control::ServerSpec& spec);
   // The last attempt has left the server without the spec's options. A command decides what follows.
   bool is_stuck() const {
-    return result_.state == control::OptionState::kNeedRestart ||
-           result_.state == control::OptionState::kRefused;
+    return result_.state == servers::OptionState::kNeedRestart ||
+           result_.state == servers::OptionState::kRefused;
   }
 
  private:

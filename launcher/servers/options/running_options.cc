@@ -35,7 +35,7 @@ absl::StatusOr<std::string> RunBesideServer(const Engine& engine, const RunningO
 }  // namespace
 
 OptionResult ChangeRunningOptions(const Engine& engine, RunningOptions change) {
-  using control::OptionState;
+  using servers::OptionState;
   // The server's own script and credentials must stay as they are.
   Serving& serving = change.serving;
   serving.recipe_dir += "/options";

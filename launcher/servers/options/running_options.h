@@ -21,7 +21,7 @@ struct RunningOptions {
 };
 
 struct OptionResult {
-  control::OptionState state = control::OptionState::kPending;
+  servers::OptionState state = servers::OptionState::kPending;
   absl::Status problem = {};  // the refusal; with kNeedRestart, why the check did not finish
 };
 

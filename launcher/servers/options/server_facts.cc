@@ -23,8 +23,8 @@ absl::Status AddFactsOfHosts(const Launcher& launcher, const Engine& engine,
   RemoteServer remote{.hosts = {}, .port = facts.spec.port, .dir = launcher.dir().shown()};
   if (facts.spec.clone_id != 0) remote.dir += "/clones/" + volume;
   if (facts.spec.endpoint.pause_after_ms > 0) remote.connect_timeout_s = 10;
-  const control::Candidate* active = control::ActiveCandidateOf(candidates);
-  for (const control::Candidate& one : candidates) {
+  const servers::ServerReport* active = servers::ActiveCandidateOf(candidates);
+  for (const servers::ServerReport& one : candidates) {
     remote.hosts.insert(&one == active ? remote.hosts.begin() : remote.hosts.end(), one.name);
     if (one.options && (&one == active || facts.version.empty()))
       facts.version = one.options->version;

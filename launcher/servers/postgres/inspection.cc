@@ -47,12 +47,12 @@ std::string WhyPoolAdmitsNobody(const Serving& serving) {
 
 }  // namespace
 
-std::future<control::ServerFindings> InspectPostgres(Serving serving, ProcessIdentity mount) {
+std::future<servers::ServerFindings> InspectPostgres(Serving serving, ProcessIdentity mount) {
   // Here, because the thread may outlast the statics that this reads.
   std::string restart = process::Command({"restart", serving.volume});
   return RunDetached([serving = std::move(serving), mount = std::move(mount),
                       restart = std::move(restart)] {
-    control::ServerFindings findings;
+    servers::ServerFindings findings;
     const std::optional<RunningPostgres> server = FindRunningPostgres(mount);
     if (!server) return findings;
     const std::string who = "PostgreSQL on volume " + serving.volume;
@@ -65,7 +65,7 @@ std::future<control::ServerFindings> InspectPostgres(Serving serving, ProcessIde
   });
 }
 
-const control::ServerFindings& RepeatedInspection::Poll(const Engine& engine,
+const servers::ServerFindings& RepeatedInspection::Poll(const Engine& engine,
                                                         const Serving& serving,
                                                         const ProcessIdentity& mount) {
   const auto now = std::chrono::steady_clock::now();

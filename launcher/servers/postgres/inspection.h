@@ -14,18 +14,18 @@ namespace hexad::launcher {
 
 // Finds nothing if the server has exited. The result is late while the mount hangs, and need not be
 // awaited.
-std::future<control::ServerFindings> InspectPostgres(Serving serving, ProcessIdentity mount);
+std::future<servers::ServerFindings> InspectPostgres(Serving serving, ProcessIdentity mount);
 
 // Repeats that for one run of a server. Not thread-safe.
 class RepeatedInspection {
  public:
   // Returns the latest findings, and never blocks. Of other engines, only a shard has any.
-  const control::ServerFindings& Poll(const Engine& engine, const Serving& serving,
+  const servers::ServerFindings& Poll(const Engine& engine, const Serving& serving,
                                       const ProcessIdentity& mount);
 
  private:
-  control::ServerFindings latest_;
-  std::future<control::ServerFindings> pending_;
+  servers::ServerFindings latest_;
+  std::future<servers::ServerFindings> pending_;
   std::chrono::steady_clock::time_point start_at_;
 };
 

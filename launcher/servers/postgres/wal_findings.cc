@@ -93,7 +93,7 @@ std::string DropSlotSql(const std::string& name) {
 }  // namespace
 
 void CheckReplicationSlots(const std::string& data_directory, const std::string& who,
-                           control::ServerFindings& findings) {
+                           servers::ServerFindings& findings) {
   const uint64_t redo = ReadRedoLsn(data_directory);
   const std::string directory = data_directory + "/pg_replslot/";
   std::vector<std::string> lost;
@@ -127,7 +127,7 @@ void CheckReplicationSlots(const std::string& data_directory, const std::string&
 }
 
 void CheckArchiver(const std::string& data_directory, PostgresProcess archiver,
-                   const std::string& who, control::ServerFindings& findings) {
+                   const std::string& who, servers::ServerFindings& findings) {
   if (archiver == PostgresProcess::kOther) return;
   const std::string directory = data_directory + "/pg_wal/archive_status/";
   std::vector<std::string> waiting =

@@ -11,9 +11,9 @@ namespace hexad::launcher {
 
 // `who` names the server. Adds at most two findings, and none about the slots of Hexad's replicas.
 void CheckReplicationSlots(const std::string& data_directory, const std::string& who,
-                           control::ServerFindings& findings);
+                           servers::ServerFindings& findings);
 // `archiver` is the state of that process, or kOther if the server has none.
 void CheckArchiver(const std::string& data_directory, PostgresProcess archiver,
-                   const std::string& who, control::ServerFindings& findings);
+                   const std::string& who, servers::ServerFindings& findings);
 
 }  // namespace hexad::launcher

@@ -15,14 +15,14 @@ void HostReaders::StepReplica(const control::ServerSpec& spec, process::Millis a
                               const Hosts& hosts, endpoint::Forwarder& forwarder) {
   const control::EndpointSpec& settings = spec.endpoint;
   const bool is_paused =
-      settings.pause_after_ms > 0 && control::IsPausedOnHosts(hosts, spec.generation);
+      settings.pause_after_ms > 0 && servers::IsPausedEverywhere(hosts, spec.generation);
   if (settings.replicas == 0 || settings.replica_port == 0 || is_paused) return StopReplica();
   // During a failover it keeps serving, within --max-lag.
   HostReplica::Target target = replica_ == nullptr ? HostReplica::Target() : replica_->target();
   target.generation = control::ServingGeneration(spec);
   target.port = settings.replica_port;
-  const control::Candidate* active = control::ActiveCandidateOf(hosts);
-  if (active != nullptr && active->phase == control::CandidatePhase::kServing &&
+  const servers::ServerReport* active = servers::ActiveCandidateOf(hosts);
+  if (active != nullptr && active->phase == servers::ServerPhase::kServing &&
       active->generation >= target.generation) {
     target.index = servers::PlaceReplica(hosts, options_.advertise, settings.replicas);
     target.primary = active->name;
@@ -40,10 +40,10 @@ absl::Status HostReaders::Offer(const control::ServerSpec& spec, const Hosts& ho
                                 endpoint::Endpoint& endpoint) {
   const bool may_offer = MonotonicMillis() >= retry_at_;  // resolving a name blocks the loop
   if (may_offer) offer_error_ = absl::OkStatus();
-  const control::Candidate* active = control::ActiveCandidateOf(hosts);
+  const servers::ServerReport* active = servers::ActiveCandidateOf(hosts);
   std::set<int> gone = std::exchange(offered_, {});
-  for (const control::Candidate& host : hosts) {
-    const std::optional<control::CandidateReplica>& replica = host.replica;
+  for (const servers::ServerReport& host : hosts) {
+    const std::optional<servers::CandidateReplica>& replica = host.replica;
     if (!replica || !replica->serves() || replica->index > spec.endpoint.replicas ||
         host.generation < control::ServingGeneration(spec) ||
         !offered_.insert(replica->index).second) {
@@ -61,7 +61,7 @@ absl::Status HostReaders::Offer(const control::ServerSpec& spec, const Hosts& ho
   return offer_error_;
 }
 
-std::optional<control::CandidateReplica> HostReaders::report() const {
+std::optional<servers::CandidateReplica> HostReaders::report() const {
   return replica_ == nullptr ? std::nullopt : std::optional(replica_->Report());
 }
 

@@ -14,7 +14,7 @@ namespace hexad::launcher {
 
 class HostReaders {
  public:
-  using Hosts = std::vector<control::Candidate>;  // including this one
+  using Hosts = std::vector<servers::ServerReport>;  // including this one
 
   HostReaders(CandidateOptions options, LogRelay::Sink log)
       : options_(std::move(options)), log_(std::move(log)) {}
@@ -25,7 +25,7 @@ class HostReaders {
   void StopReplica();
   absl::Status Offer(const control::ServerSpec& spec, const Hosts& hosts,
                      endpoint::Endpoint& endpoint);
-  std::optional<control::CandidateReplica> report() const;
+  std::optional<servers::CandidateReplica> report() const;
 
  private:
   const CandidateOptions options_;

@@ -49,7 +49,7 @@ bool HostReplica::HoldsLease() const {
   return lease_.Holds(LeaseInstant(MonotonicMillis()));
 }
 
-control::CandidateReplica HostReplica::Report() const {
+servers::CandidateReplica HostReplica::Report() const {
   const absl::MutexLock lock(&mutex_);
   if (!is_stopping_) return report_;
   return {target_.index, target_.epoch, {.state = "starting"}};

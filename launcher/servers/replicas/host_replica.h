@@ -40,7 +40,7 @@ class HostReplica {
   const Target& target() const { return target_; }
   // A quorum read that began at `asked_at` or later has returned `spec`.
   void NoteRead(const control::ServerSpec& spec, process::Millis asked_at);
-  control::CandidateReplica Report() const;
+  servers::CandidateReplica Report() const;
   void Stop() { is_stopping_ = true; }
   // After Stop, or to load a renewed certificate.
   bool has_stopped() const;
@@ -65,7 +65,7 @@ class HostReplica {
 
   mutable absl::Mutex mutex_;  // never held in a call to gate_
   endpoint::ReplicaLease lease_ ABSL_GUARDED_BY(mutex_);
-  control::CandidateReplica report_ ABSL_GUARDED_BY(mutex_);
+  servers::CandidateReplica report_ ABSL_GUARDED_BY(mutex_);
 
   endpoint::Endpoint gate_;
   LogRelay relay_;

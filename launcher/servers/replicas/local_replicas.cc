@@ -126,7 +126,7 @@ class ReplicaLoop {
     const ServerRun run = LoadServerRun(local_.dir(), id_.volume);
     return run.generation == server_.spec.run_generation() && run.has_served &&
            std::ranges::count(LoadReports(local_.dir(), id_.volume), servers::ServerPhase::kServing,
-                              &SupervisorReport::phase) > 0;
+                              &servers::ServerReport::phase) > 0;
   }
 
   void Log(const std::string& line) const {

@@ -19,9 +19,9 @@ absl::Status PeerAddresses::Step(const control::ShardSpec& shard, uint32_t epoch
   constexpr process::Millis kRepeatAfter{20'000};
   absl::Status all;
   for (int index = 1; index <= shard.count; ++index) {
-    const std::vector<control::Candidate> hosts =
+    const std::vector<servers::ServerReport> hosts =
         control::CandidatesOf(callers, shard.VolumeOf(index));
-    const control::Candidate* peer = control::ActiveCandidateOf(hosts);
+    const servers::ServerReport* peer = servers::ActiveCandidateOf(hosts);
     if (index == shard.index || peer == nullptr) continue;
     Introduction& last = introduced_[index];
     const std::pair epochs(epoch, peer->epoch);
@@ -35,7 +35,7 @@ absl::Status PeerAddresses::Step(const control::ShardSpec& shard, uint32_t epoch
 
 // For a node that it knows, CLUSTER MEET only updates the address.
 absl::Status PeerAddresses::Introduce(const Serving& serving, const std::string& volume,
-                                      const control::Candidate& host) const {
+                                      const servers::ServerReport& host) const {
   ASSIGN_OR_RETURN(const control::ServerSpec peer, control::ServerRegister(nodes_, volume).Read());
   ASSIGN_OR_RETURN(const auto addresses, endpoint::ResolveHostPort(host.Address(peer.port)));
   std::array<char, NI_MAXHOST> ip{};

@@ -28,7 +28,7 @@ class PeerAddresses {
   };
 
   absl::Status Introduce(const Serving& serving, const std::string& volume,
-                         const control::Candidate& host) const;
+                         const servers::ServerReport& host) const;
 
   const control::Connections nodes_;
   std::map<int, Introduction> introduced_;  // by shard

@@ -31,10 +31,10 @@ std::optional<process::Problem> FindDemotedShard(const std::string& volume,
       "CLUSTER NODES shows for another shard"};
 }
 
-control::ServerFindings InspectHostShard(const Serving& serving) {
+servers::ServerFindings InspectHostShard(const Serving& serving) {
   const auto demoted =
       FindDemotedShard(serving.volume, WithHostLogin({.port = serving.port}, serving.secrets_dir));
-  control::ServerFindings findings;
+  servers::ServerFindings findings;
   if (demoted) findings.problems.push_back(*demoted);
   return findings;
 }

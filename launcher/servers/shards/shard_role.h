@@ -21,6 +21,6 @@ std::optional<process::Problem> FindDemotedShard(const std::string& volume,
                                                  const absl::StatusOr<PrimaryAccess>& access);
 
 // The same, for the doctor of hosts. It runs on the shard's host.
-control::ServerFindings InspectHostShard(const Serving& serving);
+servers::ServerFindings InspectHostShard(const Serving& serving);
 
 }  // namespace hexad::launcher

@@ -22,19 +22,21 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 class HostServers : public testing::Test {
  protected:
-  using Phase = CandidatePhase;
+  using Phase = servers::ServerPhase;
 
-  static Candidate Host(const std::string& name, Phase phase, uint32_t epoch = 0) {
+  static ServerReport Host(const std::string& name, Phase phase, uint32_t epoch = 0) {
     return {.name = name, .phase = phase, .generation = 2, .epoch = epoch};
   }
-  static Candidate FailedHost(const std::string& name, Phase phase = Phase::kFailed) {
-    Candidate host = Host(name, phase);
+  static ServerReport FailedHost(const std::string& name, Phase phase = Phase::kFailed) {
+    ServerReport host = Host(name, phase);
     host.failure = {"no start on " + name, "why", "next"};
     return host;
   }
-  static proto::Caller CallerOf(const Candidate& host, uint64_t idle_ms = 0) {
+  static proto::Caller CallerOf(const ServerReport& host, uint64_t idle_ms = 0) {
     return {.kind = kCandidateCaller,
             .volume = "db",
             .name = host.name,
@@ -42,12 +44,12 @@ class HostServers : public testing::Test {
             .idle_ms = idle_ms};
   }
   // "wait", "done" or the error's code.
-  std::string Verdict(const std::vector<Candidate>& hosts, int64_t waited_ms) {
+  std::string Verdict(const std::vector<ServerReport>& hosts, int64_t waited_ms) {
     const auto verdict = judge_.Judge(hosts, process::Millis(waited_ms));
     if (!verdict.ok()) return absl::StatusCodeToString(verdict.status().code());
     return *verdict ? "done" : "wait";
   }
-  VolumePicture StatusOf(const std::vector<Candidate>& hosts) const {
+  VolumePicture StatusOf(const std::vector<ServerReport>& hosts) const {
     VolumePicture volume{.name = "db", .epoch = 5};
     AddServerOnHosts(spec_, hosts, volume);
     return volume;
@@ -81,13 +83,13 @@ TEST_F(HostServers, TheDefaultRangeHoldsTheMostClones) {
 }
 
 TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
-  Candidate host = Host("h1", Phase::kServing, 7);
+  ServerReport host = Host("h1", Phase::kServing, 7);
   const std::string long_text = "\x1b[2J\xff" + std::string(5'000, '\1');
   host.failure = host.incident = {"what", long_text, long_text};
   host.notice = long_text;
   const proto::Caller caller = CallerOf(host);
   EXPECT_LE(caller.state.size(), proto::kMaxCallerStateBytes);
-  const Candidate decoded = DecodeCandidate(caller).value_or(Candidate());
+  const ServerReport decoded = DecodeCandidate(caller).value_or(ServerReport());
   EXPECT_EQ(decoded.phase, Phase::kServing);
   EXPECT_EQ(decoded.generation, 2);
   EXPECT_EQ(decoded.epoch, 7);
@@ -97,12 +99,12 @@ TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
 
 TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
   const std::string path(90, '/');
-  Candidate host = Host("h1", Phase::kServing);
-  host.fitness = {.bundle = 3, .needs = ServerNeeds{"10.11", std::vector(500, path)}};
-  const ServerNeeds needs = DecodeCandidate(CallerOf(host))
-                                .value_or(Candidate())
-                                .fitness.value_or(HostFitness())
-                                .needs.value_or(ServerNeeds());
+  ServerReport host = Host("h1", Phase::kServing);
+  host.fitness = {.bundle = 3, .needs = servers::ServerNeeds{"10.11", std::vector(500, path)}};
+  const servers::ServerNeeds needs = DecodeCandidate(CallerOf(host))
+                                         .value_or(ServerReport())
+                                         .fitness.value_or(servers::HostFitness())
+                                         .needs.value_or(servers::ServerNeeds());
   EXPECT_EQ(needs.version, "10.11");
   EXPECT_GT(needs.files.size(), 10);
   EXPECT_THAT(needs.files, testing::Each(path));
@@ -114,7 +116,7 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
     return process::ProblemOf(CheckSwitchover(spec_, hosts, host)).why;
   };
   EXPECT_EQ(refusal("h2"), "h1 runs an older release");
-  hosts[0].fitness = hosts[1].fitness = HostFitness();
+  hosts[0].fitness = hosts[1].fitness = servers::HostFitness();
   EXPECT_TRUE(CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
   hosts[1].fitness = {.obstacle = process::Problem{"", "it lacks x", ""}};
@@ -125,12 +127,12 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
 }
 
 TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {
-  Candidate unfit = Host("h2", Phase::kStandby);
+  ServerReport unfit = Host("h2", Phase::kStandby);
   unfit.fitness = {.obstacle = process::Problem{"", "its disk hangs too", ""}};
   std::vector peers = {unfit, FailedHost("h3", Phase::kStandby), Host("h4", Phase::kIdle)};
-  EXPECT_FALSE(HasSuccessor(peers, spec_));
+  EXPECT_FALSE(servers::HasSuccessor(peers, spec_));
   peers.push_back(Host("h5", Phase::kStandby));
-  EXPECT_TRUE(HasSuccessor(peers, spec_));
+  EXPECT_TRUE(servers::HasSuccessor(peers, spec_));
 }
 
 TEST_F(HostServers, AServerNeedsItsProgramItsPluginsAndTheFilesThatItReads) {
@@ -189,8 +191,8 @@ TEST_F(HostServers, SilentAndReplacedProcessesAreLeftOut) {
 }
 
 TEST_F(HostServers, AFencedOrOutdatedServerDoesNotEndTheWait) {
-  const Candidate standby = Host("h2", Phase::kStandby);
-  Candidate outdated = Host("h1", Phase::kServing, 5);
+  const ServerReport standby = Host("h2", Phase::kStandby);
+  ServerReport outdated = Host("h1", Phase::kServing, 5);
   outdated.generation = 1;
   EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 4), standby}, 0), "wait");
   EXPECT_EQ(Verdict({outdated, standby}, 10), "wait");
@@ -205,7 +207,7 @@ TEST_F(HostServers, MissingStandbysAreAwaitedBriefly) {
 }
 
 TEST_F(HostServers, AStartFailsOnlyOnceEveryHostHasFailed) {
-  Candidate earlier = FailedHost("h2");
+  ServerReport earlier = FailedHost("h2");
   earlier.generation = 1;
   EXPECT_EQ(Verdict({FailedHost("h1"), Host("h2", Phase::kStandby)}, 0), "wait");
   EXPECT_EQ(Verdict({FailedHost("h1"), earlier}, 10), "wait");
@@ -320,18 +322,19 @@ class HostEndpoints : public HostServers {
  protected:
   HostEndpoints() { spec_.endpoint = {.pause_after_ms = 1'000, .server_port = 7600}; }
 
-  static Candidate Peer(Phase phase, uint32_t epoch = 0, CandidateEndpoint endpoint = {}) {
-    Candidate peer = Host("h" + std::to_string(epoch), phase, epoch);
+  static ServerReport Peer(Phase phase, uint32_t epoch = 0,
+                           servers::CandidateEndpoint endpoint = {}) {
+    ServerReport peer = Host("h" + std::to_string(epoch), phase, epoch);
     peer.endpoint = endpoint;
     peer.endpoint->port = 7601;
-    return DecodeCandidate(CallerOf(peer)).value_or(Candidate());
+    return DecodeCandidate(CallerOf(peer)).value_or(ServerReport());
   }
-  launcher::HostRouter::Decision Step(const std::optional<std::vector<Candidate>>& peers,
+  launcher::HostRouter::Decision Step(const std::optional<std::vector<ServerReport>>& peers,
                                       bool has_waiting_client = false) {
     return router_.Step({spec_, peers, own_, has_waiting_client}, now_);
   }
 
-  const std::vector<Candidate> paused_ = {Peer(Phase::kIdle, 0, {.has_served = true})};
+  const std::vector<ServerReport> paused_ = {Peer(Phase::kIdle, 0, {.has_served = true})};
   launcher::HostRouter router_;
   std::optional<launcher::Upstream> own_;
   process::Millis now_{1};
@@ -365,7 +368,7 @@ TEST_F(HostEndpoints, APausedServerStartsOnlyForAClientOrNewSettings) {
   EXPECT_TRUE(Step(paused_).may_start) << "the client has given up, and will retry";
   now_ += launcher::HostRouter::kWakeOutlivesClient;
   EXPECT_FALSE(Step(paused_).may_start);
-  const Candidate wanting = Peer(Phase::kFailed, 0, {.wants_server = true});
+  const ServerReport wanting = Peer(Phase::kFailed, 0, {.wants_server = true});
   EXPECT_TRUE(Step({{wanting}}).may_start);
   EXPECT_FALSE(Step({{wanting, Peer(Phase::kStarting, 5)}}).may_start);
   spec_.generation = spec_.adjusted_in = 3;
@@ -389,12 +392,12 @@ TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
   EXPECT_TRUE(paused.problems.empty());
   EXPECT_EQ(StatusOf({}).server_status.state, "down");
   EXPECT_EQ(StatusOf({Peer(Phase::kIdle)}).server_status.state, "down");
-  const Candidate wanting = Peer(Phase::kStandby, 0, {.has_served = true, .wants_server = true});
+  const ServerReport wanting = Peer(Phase::kStandby, 0, {.has_served = true, .wants_server = true});
   EXPECT_EQ(StatusOf({wanting}).server_status.problems.size(), 1);
 }
 
 TEST_F(HostEndpoints, AnOlderReleaseIsRefusedAndNamed) {
-  const Candidate old = Host("old", Phase::kServing, 5);
+  const ServerReport old = Host("old", Phase::kServing, 5);
   EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, paused_).ok());
   EXPECT_EQ(process::ExitCodeOf(launcher::CheckHostsKnowSettings(spec_, {old})),
             process::ExitCode::kRefused);

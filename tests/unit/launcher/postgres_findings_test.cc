@@ -42,7 +42,7 @@ class PostgresFindings : public testing::Test {
                                                 BytesOf(next_field));
   }
   std::string Slots() const {
-    control::ServerFindings findings;
+    servers::ServerFindings findings;
     CheckReplicationSlots(data_, "it", findings);
     std::string text;
     for (const process::Problem& story : findings.problems) text += "problem: " + story.what + ";";
@@ -50,7 +50,7 @@ class PostgresFindings : public testing::Test {
     return text;
   }
   bool ArchiverHasProblem(PostgresProcess archiver) const {
-    control::ServerFindings findings;
+    servers::ServerFindings findings;
     CheckArchiver(data_, archiver, "it", findings);
     return !findings.problems.empty();
   }
@@ -120,7 +120,7 @@ TEST_F(PostgresFindings, AnArchiverHasAProblemIfItFailedOrAFileIsOverdue) {
 }
 
 TEST_F(PostgresFindings, ACandidatesReportCarriesThemWithinItsSize) {
-  control::Candidate host;
+  servers::ServerReport host;
   const std::string text(1'000, 'x');
   host.findings = {.problems = std::vector<process::Problem>(3, {text, text, text}),
                    .notes = {{"what", "why", "next"}}};
@@ -129,7 +129,7 @@ TEST_F(PostgresFindings, ACandidatesReportCarriesThemWithinItsSize) {
   proto::Caller caller;
   caller.kind = control::kCandidateCaller;
   caller.state = state;
-  const control::ServerFindings findings = control::DecodeCandidate(caller).value().findings;
+  const servers::ServerFindings findings = control::DecodeCandidate(caller).value().findings;
   EXPECT_EQ(findings.problems.size(), 3U);
   EXPECT_EQ(findings.notes.at(0).next, "next");
 }

@@ -13,6 +13,8 @@
 namespace hexad::control {
 namespace {
 
+using servers::ServerReport;
+
 TEST(ClonePolicy, ARegisterOnlySelectsFromIt) {
   const ClonePolicy policy{{{"shop", "postgres"}, {"cache", "redis"}}};
   const ServerSpec clone{.engine = "postgres", .port = 7700, .origin = "shop", .clone_id = 5};
@@ -38,8 +40,8 @@ TEST(ManagerReport, ListsTheMostClonesAndIgnoresACutEntry) {
     manager.state += EncodeCloneEntry(absl::StrCat("pr-", i), CloneState::kPaused, 10'000'000 + i);
   manager.state += EncodeCloneEntry("last", CloneState::kNotPermitted, 12);
   ASSERT_LE(manager.state.size(), proto::kMaxCallerStateBytes);
-  EXPECT_TRUE(IsPausedOnHosts(CandidatesOf({manager}, "pr-7"), 10'000'007));
-  EXPECT_FALSE(IsPausedOnHosts(CandidatesOf({manager}, "pr-7"), 10'000'008));
+  EXPECT_TRUE(servers::IsPausedEverywhere(CandidatesOf({manager}, "pr-7"), 10'000'007));
+  EXPECT_FALSE(servers::IsPausedEverywhere(CandidatesOf({manager}, "pr-7"), 10'000'008));
   EXPECT_THAT(CandidatesOf({manager}, "last").at(0).failure.why, testing::HasSubstr("bundle"));
   while (!manager.state.empty()) {
     manager.state.pop_back();
@@ -48,19 +50,19 @@ TEST(ManagerReport, ListsTheMostClonesAndIgnoresACutEntry) {
 }
 
 TEST(ReplicaPlacement, PrefersStandbysAndKeepsWhatRuns) {
-  std::vector<Candidate> hosts;
+  std::vector<ServerReport> hosts;
   for (const char* name : {"a", "b", "c"})
-    hosts.push_back({.name = name, .fitness = HostFitness()});
+    hosts.push_back({.name = name, .fitness = servers::HostFitness()});
   const auto placed = [&hosts](int replicas) {
     std::string indexes;
-    for (const Candidate& one : hosts)
+    for (const ServerReport& one : hosts)
       absl::StrAppend(&indexes, servers::PlaceReplica(hosts, one.name, replicas));
     return indexes;
   };
-  hosts[0].phase = CandidatePhase::kServing;
+  hosts[0].phase = servers::ServerPhase::kServing;
   EXPECT_EQ(placed(1), "010");
   EXPECT_EQ(placed(4), "312");
-  hosts[2].replica = CandidateReplica{.index = 1};
+  hosts[2].replica = servers::CandidateReplica{.index = 1};
   EXPECT_EQ(placed(1), "001");
   EXPECT_EQ(placed(2), "021");
   hosts[1].replica = hosts[2].replica;  // after a partition
