@@ -165,7 +165,7 @@ Json ServerJson(const control::VolumePicture& volume) {
   }
   return {{"engine", volume.server},
           {"address", volume.server_address},
-          {"state", status.state},
+          {"state", NameOf(status.state)},
           {"stopped", status.stopped},
           {"pid", status.pid == 0 ? Json(nullptr) : Json(status.pid)},
           {"supervisors", supervisors},

@@ -143,11 +143,13 @@ std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.may_be_primary()) return absl::StrCat(NameOf(*volume.role), ", takes no writes");
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
-    if (status.state == "down" && status.stopped) return volume.server + " is stopped";
-    if (status.state == "paused") {
+    if (status.state == control::ServerState::kDown && status.stopped)
+      return volume.server + " is stopped";
+    if (status.state == control::ServerState::kPaused) {
       return absl::StrCat(volume.server, " at ", volume.server_address, " is paused");
     }
-    if (status.state != "up") return absl::StrCat(volume.server, " is ", status.state);
+    if (status.state != control::ServerState::kUp)
+      return absl::StrCat(volume.server, " is ", NameOf(status.state));
     return absl::StrCat(
         volume.server, " at ", volume.server_address,
         status.pid == 0 ? ServerStandbys(status) : absl::StrCat(", pid ", status.pid));

@@ -106,8 +106,6 @@ void ProblemFields(process::JsonValue json, process::Problem& story) {
   json.Field("next", story.next);
 }
 
-std::string SavedServer::address() const { return absl::StrCat("127.0.0.1:", spec.port); }
-
 absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume) {
   for (const LegacyServer& old : dir.record().legacy_servers) {
     if (old.volume != volume) continue;

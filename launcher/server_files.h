@@ -11,6 +11,7 @@
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
 #include "process/messages/explain.h"
+#include "servers/commands/saved_server.h"
 #include "servers/core/server_report.h"
 
 namespace hexad::process {
@@ -22,17 +23,8 @@ namespace hexad::launcher {
 // The field list (process/json/fields.h) of a story in these files, and in a replica's report.
 void ProblemFields(process::JsonValue json, process::Problem& story);
 
-// The local copy of the register. Of the two, the higher generation applies.
-struct SavedServer {
-  std::string volume;
-  control::ServerSpec spec = {};
-  process::Problem error =
-      {};  // of the last command, if its start failed and it restored this spec
-
-  std::string address() const;
-};
-
-// NOT_FOUND if the volume has no server. One that is still in cluster.json lacks its options.
+// The local copy of the register. Of the two, the higher generation applies. NOT_FOUND if the volume
+// has no server. One that is still in cluster.json lacks its options.
 absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume);
 absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server);
 bool HasServer(const ClusterDir& dir, const std::string& volume);

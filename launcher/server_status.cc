@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "control/status/server_picture.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
@@ -16,45 +17,11 @@ std::string ServerTitle(const SavedServer& server) {
   return absl::StrCat(server.spec.engine, " on volume ", server.volume);
 }
 
-void DescribeRunningServer(const SavedServer& server, servers::ServerPhase phase,
-                           control::ServerStatus& status) {
-  const std::string logs = process::Command({"logs", server.volume});
-  if (phase == servers::ServerPhase::kServing) {
-    status.state = "up";
-  } else if (phase == servers::ServerPhase::kUnresponsive) {
-    status.state = "unresponsive";
-    status.problems.push_back(
-        {ServerTitle(server) + " does not respond",
-         "it hangs or waits for storage; its supervisor restarts it if it hangs",
-         absl::StrCat(logs, ", or ", process::Command({"kill", server.volume}))});
-  } else if (phase == servers::ServerPhase::kStopOverdue) {
-    status.state = "stopping";
-    status.problems.push_back({ServerTitle(server) + " has not exited after its stop signal",
-                               "it is killed after 30 s, which loses no acknowledged write",
-                               process::Command({"kill", server.volume})});
-  } else {
-    status.state = phase == servers::ServerPhase::kStopping ? "stopping" : "starting";
-    status.problems.push_back({absl::StrCat(ServerTitle(server), " is ", status.state),
-                               "it does not accept clients now", logs});
-  }
-}
-
-process::Problem WhyServerIsDown(const SavedServer& server, const Mount& mount,
-                                 const std::vector<servers::ServerReport>& reports) {
-  const std::string what = ServerTitle(server) + " is down";
-  if (!mount.folder.empty()) {
-    return {what, "the volume is mounted at " + mount.folder,
-            process::Command({"umount", server.volume})};
-  }
-  if (reports.empty()) return {what, "no supervisor is running", process::Command({"up"})};
-  if (std::ranges::count(reports, servers::WriteQuorum::kReached, &servers::ServerReport::quorum) ==
-      0) {
-    return {what, "its supervisors reach no write quorum", process::Command({"up"})};
-  }
-  const bool has_failed = std::ranges::any_of(
-      reports, [](const servers::ServerReport& report) { return !report.failure.what.empty(); });
-  return {what, has_failed ? "its last start failed" : "its supervisor will restart it",
-          process::Command({"logs", server.volume})};
+servers::VolumeMount VolumeMountOf(const Mount& mount) {
+  using Kind = servers::VolumeMount::Kind;
+  if (!mount.serves.empty())
+    return {Kind::kOfServer, mount.process.pid, mount.state == ProcessState::kPaused};
+  return {.kind = mount.folder.empty() ? Kind::kNone : Kind::kOfUser, .directory = mount.folder};
 }
 
 void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
@@ -108,6 +75,35 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
 
 bool RunsUnderLease(pid_t mount) { return std::ranges::count(ArgumentsOf(mount), "--lease") > 0; }
 
+servers::ServerView LocalViewOf(const ClusterDir& dir, const SavedServer& server) {
+  const std::string& volume = server.volume;
+  const bool was_paused = IsPaused(dir, volume);
+  const auto logs = [volume](const std::string&) { return process::Command({"logs", volume}); };
+  servers::ServerView view{
+      .volume = volume,
+      .spec = server.spec,
+      .last_error = server.error,
+      .limits = {.without_supervisor = std::nullopt,
+                 .without_progress = Duration::Seconds(10),
+                 .poll_interval = Duration::Millis(10),
+                 .may_start_elsewhere = false},
+      .advice = {
+          process::Command, logs, {"", "no supervisor is running", process::Command({"up"})}}};
+  view.mount = VolumeMountOf(DescribeMount(dir, volume));
+  view.reports = LoadReports(dir, volume);
+  for (servers::ServerReport& report : view.reports) {
+    // Report files name only the generations that restart the server, and have no phase for a standby.
+    if (report.generation == server.spec.run_generation())
+      report.generation = server.spec.generation;
+    if (report.phase == servers::ServerPhase::kIdle && report.mount == 0)
+      report.phase = servers::ServerPhase::kStandby;
+  }
+  // Asked twice, because it may have paused or woken since.
+  view.is_pausing = server.spec.endpoint.exists() && !server.spec.stopped &&
+                    (was_paused || IsPaused(dir, volume));
+  return view;
+}
+
 void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
                      bool& endpoint_is_silent) {
   control::ServerStatus& status = volume.server_status;
@@ -117,50 +113,20 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
       status.problems.push_back(process::ProblemOf(server.status()));
     return;
   }
-  const bool was_paused = IsPaused(dir, volume.name);
-  const Mount mount = DescribeMount(dir, volume.name);
-  if (server->spec.port != 0 && (mount.folder.empty() || !mount.serves.empty())) {
+  const servers::ServerView view = LocalViewOf(dir, *server);
+  if (server->spec.port != 0 && view.mount.kind != servers::VolumeMount::Kind::kOfUser) {
     volume.server = server->spec.engine;
     volume.server_address = server->address();
   }
-  if (dir.record().faults && !mount.serves.empty()) status.links = EndpointOf(dir, volume.name);
-  status.stopped = server->spec.stopped;
-  if (!server->error.what.empty()) {
-    process::Problem error = server->error;
-    if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
-    (status.stopped ? status.problems : status.notes).push_back(error);
-  }
-  const std::vector<servers::ServerReport> reports = LoadReports(dir, volume.name);
+  status.pid = view.mount.pid;
+  if (dir.record().faults && status.pid != 0) status.links = EndpointOf(dir, volume.name);
   AddEndpointStatus(dir, *server, endpoint_is_silent, status);
-  // Asked twice, because it may have paused or woken since.
-  if (status.endpoint && (was_paused || IsPaused(dir, volume.name))) {
-    if (!mount.serves.empty()) status.pid = mount.process.pid;
-    status.state = mount.serves.empty() && reports.empty() ? "paused" : "stopping";
-    return;
-  }
-  servers::ServerPhase phase = servers::ServerPhase::kIdle;
-  process::Problem failure;
-  for (const servers::ServerReport& report : reports) {
-    const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
-    status.supervisors.push_back({report.name, report.pid, active});
-    if (active) phase = report.phase;
-    if (failure.what.empty()) failure = report.failure;
-    if (!report.incident.what.empty()) status.notes.push_back(report.incident);
-  }
-  if (!failure.what.empty() && phase != servers::ServerPhase::kServing)
-    status.problems.push_back(failure);
-  if (mount.serves.empty()) {
-    if (!status.stopped) status.problems.push_back(WhyServerIsDown(*server, mount, reports));
-  } else if (mount.state == ProcessState::kPaused) {
-    DescribeRunningServer(*server, servers::ServerPhase::kUnresponsive, status);
-  } else if (reports.empty()) {
-    status.state = "unsupervised";
-  } else {
-    DescribeRunningServer(*server, phase, status);
-  }
-  if (!mount.serves.empty()) status.pid = mount.process.pid;
-  if (status.state == "up" && !dir.record().standbys.empty() &&
-      !RunsUnderLease(mount.process.pid)) {
+  const servers::ServerReport* active = control::AddAssessment(view, status);
+  if (view.is_pausing.value_or(false)) return;
+  for (const servers::ServerReport& report : view.reports)
+    status.supervisors.push_back({report.name, report.pid, &report == active});
+  if (status.state == control::ServerState::kUp && !dir.record().standbys.empty() &&
+      !RunsUnderLease(status.pid)) {
     status.notes.push_back(
         {ServerTitle(*server) + " runs without a lease",
          "it started before the standby, and fails over more slowly in a partition",

@@ -10,6 +10,7 @@
 #include "launcher/server_files.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "servers/commands/server_request.h"
 
 namespace hexad::launcher {
 
@@ -98,6 +99,16 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
   }
   launcher.options().say(absl::StrCat("volume ", name, " created"));
   return absl::OkStatus();
+}
+
+absl::Status EnsureServerVolume(const Launcher& launcher, compute::Cluster& cluster,
+                                const std::string& name, control::ServerSpec& before,
+                                control::ServerSpec& after) {
+  compute::CreateOptions pages;
+  pages.page_size = kServerPageSize;
+  RETURN_IF_ERROR(EnsureVolume(launcher, cluster, name, pages));
+  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, cluster.Find(name));
+  return BindServer(entry, before, after);
 }
 
 }  // namespace hexad::launcher

@@ -29,6 +29,11 @@ compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options = {});
 
+// Likewise with a server's page size, and then calls BindServer.
+absl::Status EnsureServerVolume(const Launcher& launcher, compute::Cluster& cluster,
+                                const std::string& name, control::ServerSpec& before,
+                                control::ServerSpec& after);
+
 // NOT_FOUND, with the command that lists the volumes.
 absl::Status UnknownVolume(const std::string& name);
 absl::Status CannotFindVolume(const std::string& name, const absl::Status& cause);

@@ -18,7 +18,7 @@
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/leftovers.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"

@@ -9,8 +9,8 @@
 #include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/server_request.h"
 #include "process/status_macros.h"
+#include "servers/commands/server_request.h"
 
 namespace hexad::cli {
 namespace {

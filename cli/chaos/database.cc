@@ -94,7 +94,8 @@ std::string WhyNotHealthy(const control::ClusterStatus& cluster, const Database&
     if (volume == cluster.volumes.end()) return "no node reports volume " + name;
     if (!HasServer(database.kind)) continue;
     const control::ServerStatus& server = volume->server_status;
-    if (server.state != "up") return "the server is " + server.state;
+    if (server.state != control::ServerState::kUp)
+      return absl::StrCat("the server is ", NameOf(server.state));
     if (server.supervisors.size() != cluster.computes.size()) return "a supervisor is missing";
   }
   return "";

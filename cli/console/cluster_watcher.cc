@@ -106,7 +106,8 @@ void ClusterWatcher::TellVolumes(int64_t now) {
   for (const control::VolumePicture& volume : cluster_.volumes) {
     std::string writer = volume.writer;
     if (!volume.mounted_at.empty()) writer = volume.server.empty() ? "mount" : volume.server;
-    if (volume.server_status.state == "paused") writer = volume.server + ", paused";
+    if (volume.server_status.state == control::ServerState::kPaused)
+      writer = volume.server + ", paused";
     const bool has_server = !volume.server.empty() && !volume.server_status.stopped;
     volumes.push_back({{"name", volume.name},
                        {"writer", writer},

@@ -59,7 +59,7 @@ Writer WriterOf(const control::ClusterStatus& cluster, const launcher::ClusterDi
   if (!process.empty() && !dir.record().FindCompute(process)) {
     return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};
   }
-  if (seen != cluster.volumes.end() && seen->server_status.state == "paused") {
+  if (seen != cluster.volumes.end() && seen->server_status.state == control::ServerState::kPaused) {
     return {.state = Writer::State::kIdle};
   }
   const launcher::ClusterRecord& record = dir.record();

@@ -54,7 +54,7 @@ void CheckServerPorts(const control::ClusterStatus& cluster, control::Problems& 
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::ServerStatus& status = volume.server_status;
     const auto address = topology::ParseAddress(volume.server_address);
-    if (!address || status.state != "up" ||
+    if (!address || status.state != control::ServerState::kUp ||
         (status.endpoint && status.endpoint->pause_after_ms > 0))
       continue;
     for (const control::SupervisorPicture& host : status.supervisors) {

@@ -15,7 +15,7 @@
 #include "control/volume_policy.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/server_process.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/engines/secret_store.h"
@@ -37,7 +37,7 @@ absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher
       primary.jobs.is_local() ? SecretStore(primary.jobs.dir()->secrets_folder(), volume) : own;
   const auto revealed = source.Reveal(*engine, theirs.spec.options);
   if (revealed.ok() && *revealed == theirs.spec.options) return theirs.spec.options;
-  if (!launcher::CommandsOf(launcher).stores_secrets) {
+  if (launcher.record().on_hosts()) {
     std::cerr << "warning: server options that may hold a password are not copied to hosts; set "
                  "them in the server's own configuration (docs/guides/databases.md, Settings)\n";
     return theirs.spec.options;
@@ -65,7 +65,7 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
     launcher.options().say(absl::StrCat("port ", spec->port, " is in use; choosing another one"));
     request.port = 0;
   }
-  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   return StartedServer{spec->engine, engine->title, server.address, server.connect};
 }
 

@@ -15,7 +15,7 @@
 #include "cli/report.h"
 #include "control/volume_policy.h"
 #include "launcher/servers/leftovers.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "replication/core/roles.h"
@@ -99,7 +99,7 @@ absl::Status RetireServer(launcher::Launcher& launcher, const std::string& volum
   if (!spec.ok()) return absl::IsNotFound(spec.status()) ? absl::OkStatus() : spec.status();
   if (clone) RETURN_IF_ERROR(launcher::InheritServer(launcher, volume, *clone));
   if (spec->stopped) return absl::OkStatus();
-  return launcher::CommandsOf(launcher).stop(launcher, spec->engine, volume);
+  return launcher::StopServer(launcher, spec->engine, volume);
 }
 
 // Until the mirror has the commits that the primary has now.

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "launcher/servers/endpoint/settings.h"
+#include "servers/commands/endpoint_change.h"
 
 namespace hexad::cli {
 

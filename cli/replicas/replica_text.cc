@@ -38,7 +38,7 @@ std::string EndpointSummary(const control::VolumePicture& volume) {
       parts.push_back(Count(*endpoint->clients, endpoint->pool ? "pooled connection" : "client"));
     }
     if (endpoint->waiting > 0) parts.push_back(absl::StrCat(endpoint->waiting, " waiting"));
-    if (volume.server_status.state == "paused") {
+    if (volume.server_status.state == control::ServerState::kPaused) {
       parts.emplace_back("a connection wakes the server");
     } else if (endpoint->pause_after_ms > 0) {
       parts.push_back(absl::StrCat(

@@ -18,7 +18,7 @@
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/servers.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
@@ -140,7 +140,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
     return RunDry(session, *view, options, *target, server);
   }
   const AccessWatch watch(*launcher, options.volume);
-  const auto went = launcher::CommandsOf(*launcher).backtrack(*launcher, options.volume, *target);
+  const auto went = launcher::BacktrackWithServer(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !process::ProblemOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());

@@ -29,7 +29,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/branch_lock.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"

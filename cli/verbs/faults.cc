@@ -22,7 +22,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/plan.h"
 #include "launcher/servers/replicas/local_replicas.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/servers.h"
 #include "launcher/targets.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -88,7 +88,7 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
   }
   const AccessWatch watch(launcher, volume);
   const launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .restart = true};
-  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   if (!server.summary.empty()) session.Say(server.summary);
   if (session.json) session.Print(json);
   watch.Report(session);

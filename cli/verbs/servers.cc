@@ -1,6 +1,8 @@
 // hexad postgres|mariadb|redis [VOLUME] [--port N] [--stop] [-- SERVER OPTIONS]: the database server
 // itself, unchanged, on the files of a volume (docs/guides/databases.md).
 
+#include "launcher/servers/servers.h"
+
 #include <functional>
 #include <map>
 #include <memory>
@@ -30,7 +32,6 @@
 #include "launcher/servers/major_upgrade.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
-#include "launcher/servers/site_commands.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
 #include "process/messages/explain.h"
@@ -58,7 +59,7 @@ struct ServerOptions {
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
                      const std::string& engine, const std::string& volume) {
-  RETURN_IF_ERROR(launcher::CommandsOf(launcher).stop(launcher, engine, volume));
+  RETURN_IF_ERROR(launcher::StopServer(launcher, engine, volume));
   if (session.json) session.Print({{"volume", volume}, {"engine", engine}, {"stopped", true}});
   return absl::OkStatus();
 }
@@ -126,7 +127,7 @@ absl::Status RunRequest(const Session& session, launcher::Launcher& launcher,
   if (!options.upgrade.empty()) return RunMajorUpgrade(session, launcher, request, options.upgrade);
   if (request.engine == "redis" && (is_group || options.shards > 0))
     return RunGroupServer(session, launcher, request, options.shards);
-  ASSIGN_OR_RETURN(const auto server, launcher::CommandsOf(launcher).serve(launcher, request));
+  ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   process::WarnOfMissingCacheDirectory(request.cache);
   PrintRunningServer(session, server);
   return absl::OkStatus();

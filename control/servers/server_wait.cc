@@ -47,13 +47,13 @@ class ServerWaitProgress {
   process::Millis told_{0};
 };
 
+}  // namespace
+
 absl::Status ChangedByAnotherCommand(const std::string& volume) {
   return process::Failed(
       absl::StatusCode::kAborted,
       {"another command changed the server of volume " + volume, "", process::Command({"status"})});
 }
-
-}  // namespace
 
 // A lost host costs the whole timeout, so the first one is short.
 absl::StatusOr<std::vector<proto::Caller>> ListReporters(const Cluster& cluster) {
@@ -65,78 +65,6 @@ absl::StatusOr<std::vector<ServerReport>> ListCandidates(const Cluster& cluster,
                                                          const std::string& volume) {
   ASSIGN_OR_RETURN(const auto callers, ListReporters(cluster));
   return CandidatesOf(callers, volume);
-}
-
-absl::StatusOr<bool> StartJudge::Judge(const std::vector<ServerReport>& candidates,
-                                       process::Millis waited) {
-  const ServerReport* active = servers::ActiveCandidateOf(candidates, goal_.min_epoch);
-  const auto is_current = [this](const ServerReport& one) {
-    return one.generation == goal_.generation;
-  };
-  const bool may_pause = goal_.endpoint.pause_after_ms > 0;
-  if (!candidates.empty()) had_candidate_ = waited;
-  if (servers::ActiveCandidateOf(candidates) != nullptr) progressed_ = waited;
-  if (active != nullptr && active->phase == servers::ServerPhase::kServing && is_current(*active)) {
-    const bool is_settled = std::ranges::all_of(candidates, [&](const ServerReport& one) {
-      const bool waits =
-          one.phase == servers::ServerPhase::kFailed ||
-          one.phase == (may_pause ? servers::ServerPhase::kIdle : servers::ServerPhase::kStandby);
-      const bool routes = !goal_.endpoint.exists() || !one.endpoint || one.endpoint->port == 0 ||
-                          one.endpoint->upstream_epoch == active->epoch;
-      return &one == active || (is_current(one) && waits && routes);
-    });
-    return (is_settled && candidates.size() >= goal_.candidates) ||
-           waited - lacked_server_ >= kStandbyTimeout;
-  }
-  lacked_server_ = waited;
-  const bool all_report = candidates.size() >= goal_.candidates || waited >= kNoCandidateTimeout;
-  if (may_pause && all_report && servers::IsPausedEverywhere(candidates, goal_.generation))
-    return true;
-  const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
-  if (candidates.empty()) {
-    const process::Millis limit = goal_.is_clone ? kNoProgressTimeout : kNoCandidateTimeout;
-    if (waited - had_candidate_ < limit) return false;
-    return process::Failed(absl::StatusCode::kNotFound,
-                           {what, "its settings are saved, but no host runs hexad serve for it",
-                            EnableCandidateCommand(goal_.engine, goal_.volume)});
-  }
-  if (all_report && std::ranges::all_of(candidates, [&](const ServerReport& one) {
-        return is_current(one) && !one.failure.what.empty();
-      })) {
-    return process::Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);
-  }
-  if (waited - progressed_ < kNoProgressTimeout) return false;
-  return process::Failed(absl::StatusCode::kUnavailable,
-                         {what, "its hosts lack a write quorum, or the volume has another writer",
-                          process::Command({"doctor"})});
-}
-
-absl::StatusOr<std::vector<ServerReport>> AwaitServing(const Cluster& cluster,
-                                                       const StartGoal& goal) {
-  StartJudge judge(goal);
-  ServerWaitProgress progress(cluster, "the server of volume " + goal.volume);
-  ServerRegister source(cluster, goal.volume);
-  std::vector<ServerReport> candidates;
-  const auto poll = [&]() -> absl::StatusOr<bool> {
-    const auto spec = source.Read();
-    if (absl::IsNotFound(spec.status()) || (spec.ok() && spec->generation != goal.generation)) {
-      return ChangedByAnotherCommand(goal.volume);
-    }
-    ASSIGN_OR_RETURN(auto listed, ListCandidates(cluster, goal.volume));
-    candidates = std::move(listed);
-    auto verdict = judge.Judge(candidates, progress.waited());
-    if (verdict.ok() && !*verdict) progress.Pause(candidates);
-    return verdict;
-  };
-  RETURN_IF_ERROR(process::WaitUntil(
-      {"the server of volume " + goal.volume + " to accept connections", kServerStartTimeout,
-       process::Command({"status"}), cluster.progress().interrupted},
-      poll));
-  if (const ServerReport* serving = servers::ActiveCandidateOf(candidates)) {
-    const auto active = candidates.begin() + (serving - candidates.data());
-    std::rotate(candidates.begin(), active, active + 1);
-  }
-  return candidates;
 }
 
 absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string& volume,

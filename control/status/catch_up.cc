@@ -130,11 +130,11 @@ std::vector<std::string> ServerObstacles(const ClusterStatus& cluster,
     const ServerStatus& status = volume.server_status;
     const bool has_unfit =
         std::ranges::count(status.supervisors, "unfit", &SupervisorPicture::phase) > 0;
-    const bool is_paused = status.state == "paused";
+    const bool is_paused = status.state == ServerState::kPaused;
     if (status.stopped || (is_paused && !has_unfit)) continue;
     const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
-    if (status.state != "up" && !is_paused)
-      obstacles.push_back(absl::StrCat(title, " is ", status.state));
+    if (status.state != ServerState::kUp && !is_paused)
+      obstacles.push_back(absl::StrCat(title, " is ", NameOf(status.state)));
     const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
     bool has_candidate = false;
     for (const SupervisorPicture& one : status.supervisors) {

@@ -25,6 +25,7 @@
 #include "control/jobs/job.h"
 #include "control/processes.h"
 #include "control/servers/replica_status.h"
+#include "control/servers/server_state.h"
 #include "process/messages/explain.h"
 #include "proto/caller.h"
 #include "quorum/base/disk_space.h"
@@ -201,12 +202,13 @@ struct EndpointStatus {
 };
 
 struct ServerStatus {
-  std::string state = "down";  // up, paused, starting, unresponsive, stopping, unsupervised, down
-  bool stopped = true;         // it is not meant to run
-  int pid = 0;                 // of its mount
+  ServerState state = ServerState::kDown;
+  bool stopped = true;  // it is not meant to run
+  int pid = 0;          // of its mount
   std::vector<SupervisorPicture> supervisors = {};
   std::vector<process::Problem> problems = {};
   std::vector<process::Problem> notes = {};
+  std::vector<process::Problem> findings = {};  // of its host, for doctor; nothing waits for them
   std::optional<EndpointStatus> endpoint = {};
   std::string links = {};  // in a cluster with faults: whose links its mount uses
 };

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "control/servers/candidates.h"
 #include "control/status/job_health.h"
 #include "control/status/repair_text.h"
 #include "control/status/slack.h"
@@ -238,9 +237,7 @@ void CheckCacheFile(const VolumePicture& volume, Problems& problems) {
 void CheckServices(const ClusterStatus& cluster, Problems& problems) {
   for (const VolumePicture& volume : cluster.volumes) {
     AppendProblems(problems, volume.server_status.problems, volume.server_status.notes);
-    const auto candidates = CandidatesOf(cluster.callers, volume.name);
-    if (const servers::ServerReport* active = ActiveCandidateOf(candidates, volume.epoch))
-      AppendProblems(problems, active->findings.problems, active->findings.notes);
+    AppendProblems(problems, volume.server_status.findings);
     for (const ReplicaStatus& replica : volume.replicas) {
       if (!replica.problem.what.empty()) problems.push_back(replica.problem);
     }

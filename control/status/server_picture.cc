@@ -1,9 +1,10 @@
 #include "control/status/server_picture.h"
 
-#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "control/status/problems.h"
 
 namespace hexad::control {
 namespace {
@@ -55,83 +56,57 @@ void AddReplicasOnHosts(const ServerSpec& spec, const std::vector<ServerReport>&
   }
 }
 
-void AddCandidateStories(const ServerReport& candidate, bool is_past, VolumePicture& volume) {
-  ServerStatus& status = volume.server_status;
-  if (!candidate.failure.what.empty()) {
-    (is_past ? status.notes : status.problems).push_back(candidate.failure);
-  }
-  if (candidate.fitness && candidate.fitness->obstacle && !status.stopped) {
-    status.problems.push_back(*candidate.fitness->obstacle);
-    status.problems.back().what = absl::StrCat(candidate.name, " is not fit to run ", volume.server,
-                                               " on volume ", volume.name);
-  }
-  if (!candidate.incident.what.empty()) status.notes.push_back(candidate.incident);
-  if (!candidate.notice.empty()) {
-    status.notes.push_back({absl::StrCat(volume.server, " on volume ", volume.name,
-                                         " has a warning on ", candidate.name),
-                            candidate.notice, CandidateLogCommand(candidate.name, volume.name)});
-  }
+}  // namespace
+
+const ServerReport* AddAssessment(const servers::ServerView& view, ServerStatus& status) {
+  const servers::ServerAssessment server = AssessServer(view);
+  status.state = server.state;
+  status.stopped = view.spec.stopped;
+  for (const process::Problem& problem : server.problems)
+    (problem.severity == process::Severity::kNote ? status.notes : status.problems)
+        .push_back(problem);
+  return server.active;
 }
 
-}  // namespace
+servers::ServerView ViewOnHosts(const std::string& volume, const ServerSpec& spec,
+                                std::vector<ServerReport> candidates) {
+  const auto logs = [volume](const std::string& host) { return CandidateLogCommand(host, volume); };
+  return {.volume = volume,
+          .spec = spec,
+          .reports = std::move(candidates),
+          .needs_standby = true,
+          .advice = {process::Command,
+                     logs,
+                     {"", "no host runs hexad serve for it",
+                      EnableCandidateCommand(spec.engine, volume)}}};
+}
 
 void AddServerOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& candidates,
                       VolumePicture& volume) {
-  ServerStatus& status = volume.server_status;
-  const ServerReport* active = servers::ActiveCandidateOf(candidates, volume.epoch);
-  const bool is_served = active != nullptr && active->phase == servers::ServerPhase::kServing;
-  const bool may_pause = !spec.stopped && spec.endpoint.pause_after_ms > 0;
-  const bool is_paused = may_pause && !volume.mount.has_value() &&
-                         servers::IsPausedEverywhere(candidates, spec.generation);
-  const auto stands_by = [&spec](const ServerReport& one) { return servers::StandsBy(one, spec); };
-  const std::string title = absl::StrCat(spec.engine, " on volume ", volume.name);
-  status.stopped = spec.stopped;
-  volume.server = spec.engine;
-  for (const ServerReport& candidate : candidates) {
-    const bool is_unfit = stands_by(candidate) && !candidate.is_fit();
-    status.supervisors.push_back({.candidate = candidate.name,
-                                  .active = &candidate == active,
-                                  .phase = is_unfit ? "unfit" : NameOf(candidate.phase)});
-    // Another host has served since, and a standby's next start may succeed.
-    AddCandidateStories(candidate, (is_served || is_paused) && stands_by(candidate), volume);
+  servers::ServerView view = ViewOnHosts(volume.name, spec, candidates);
+  view.min_epoch = volume.epoch;
+  if (volume.mount) {
+    view.mount = {.kind = servers::VolumeMount::Kind::kUnidentified,
+                  .directory = volume.mounted_at,
+                  .host = volume.mount->host};
   }
-  AddEndpointOnHosts(spec, candidates, active, volume);
-  AddReplicasOnHosts(spec, candidates, is_paused, volume);
-  if (spec.port == 0) volume.server.clear();  // it was never started
+  AddEndpointOnHosts(spec, candidates, ActiveCandidateOf(candidates, volume.epoch), volume);
+  ServerStatus& status = volume.server_status;
+  const ServerReport* active = AddAssessment(view, status);
+  const bool is_paused = status.state == ServerState::kPaused;
+  for (const ServerReport& one : view.reports) {
+    const bool is_unfit = StandsBy(one, spec) && !one.is_fit();
+    status.supervisors.push_back({.candidate = one.name,
+                                  .active = &one == active,
+                                  .phase = is_unfit ? "unfit" : NameOf(one.phase)});
+  }
+  AddReplicasOnHosts(spec, view.reports, is_paused, volume);
+  if (spec.port != 0) volume.server = spec.engine;  // otherwise it was never started
   if (active != nullptr) {
     volume.server_address = active->Address(spec.port);
-    status.state = is_served ? "up" : NameOf(active->phase);
+    AppendProblems(status.findings, active->findings.problems, active->findings.notes);
   }
-  if (is_paused) {
-    status.state = "paused";
-    volume.server_address = candidates.front().Address(spec.port);
-  } else if (is_served) {
-    if (std::ranges::any_of(candidates, stands_by)) return;
-    status.notes.push_back({title + " has no standby", "no other host can take over",
-                            EnableCandidateCommand(spec.engine, volume.name)});
-  } else if (active != nullptr) {
-    const bool is_routine = may_pause && active->phase != servers::ServerPhase::kUnresponsive;
-    (is_routine ? status.notes : status.problems)
-        .push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
-                    "it does not accept clients now",
-                    CandidateLogCommand(active->name, volume.name)});
-  } else if (!spec.stopped && volume.mount.has_value()) {
-    status.state = "unsupervised";
-    status.problems.push_back(
-        {title + " is not known to run",
-         absl::StrCat("the volume is mounted at ", volume.mounted_at, " on ", volume.mount->host,
-                      ", but no hexad serve reports that mount"),
-         "unmount it if it is yours; otherwise " +
-             CandidateLogCommand(volume.mount->host, volume.name)});
-  } else if (!spec.stopped && candidates.empty()) {
-    status.problems.push_back({title + " is down", "no host runs hexad serve for it",
-                               EnableCandidateCommand(spec.engine, volume.name)});
-  } else if (!spec.stopped) {
-    status.problems.push_back(
-        {title + " is down",
-         "a host takes over when it has a write quorum, and the last writer's lease has ended",
-         CandidateLogCommand(candidates.front().name, volume.name)});
-  }
+  if (is_paused) volume.server_address = candidates.front().Address(spec.port);
 }
 
 }  // namespace hexad::control

@@ -107,7 +107,7 @@ void AddReplicaStatus(const ClusterDir& dir, control::VolumePicture& volume) {
   if (!server.ok() || server->spec.stopped || server->spec.endpoint.replicas == 0) return;
   volume.reader_address = absl::StrCat("127.0.0.1:", server->spec.endpoint.reader_port);
   for (ReplicaId id{volume.name, 1}; id.index <= server->spec.endpoint.replicas; ++id.index) {
-    volume.replicas.push_back(volume.server_status.state == "paused"
+    volume.replicas.push_back(volume.server_status.state == control::ServerState::kPaused
                                   ? control::ReplicaStatus{.name = id.name(), .state = "paused"}
                                   : StatusOfReplica(id, LoadReplicaReport(dir, id)));
   }

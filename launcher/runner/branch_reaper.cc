@@ -18,6 +18,7 @@
 #include "control/servers/server_wait.h"
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
+#include "launcher/server_files.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/servers/guard_checks.h"
 #include "launcher/servers/leftovers.h"

@@ -15,7 +15,7 @@
 #include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/guard_checks.h"
-#include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/hosts/host_control.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/options/branch_logins.h"
 #include "launcher/time_travel.h"
@@ -109,11 +109,11 @@ absl::Status RecordParentInClones(const Launcher& launcher, const compute::Volum
 absl::Status DropForReset(Launcher& launcher, const std::string& name, const BranchPlan& plan,
                           VolumeId id) {
   if (plan.server) {
-    RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, plan.server->engine, name));
+    RETURN_IF_ERROR(StopServer(launcher, plan.server->engine, name));
     SavedServer server{name, *plan.server};
     server.spec.volume_id = id;
     server.spec.cloning_from = plan.parent.id();
-    RETURN_IF_ERROR(CommandsOf(launcher).save_stopped(launcher, server).status());
+    RETURN_IF_ERROR(SaveStoppedServer(launcher, server).status());
   }
   if (!plan.existing) return absl::OkStatus();
   RETURN_IF_ERROR(RecordParentInClones(launcher, *plan.existing, id));
@@ -148,7 +148,7 @@ absl::Status SettleBranchServer(Launcher& launcher, const BranchRequest& request
   if (own.init_sql.empty()) own.init_sql = scripts.own;
   if (has_new_data) return InheritServer(launcher, request.clone.volume(), name, own);
   if (std::exchange(scripts.own, own.init_sql) == own.init_sql) return absl::OkStatus();
-  RETURN_IF_ERROR(CommandsOf(launcher).stop(launcher, server->engine, name));
+  RETURN_IF_ERROR(StopServer(launcher, server->engine, name));
   SavedServer changed{name, *server};
   changed.spec.volume_id = own.volume_id;
   return SaveServerWithScripts(launcher, changed, scripts).status();
@@ -317,7 +317,7 @@ absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVol
   }
   PauseIfExpiring(launcher, request);
   RETURN_IF_ERROR(CheckServerRequest(launcher, request));
-  return CommandsOf(launcher).serve(launcher, request);
+  return Serve(launcher, request);
 }
 
 // If the volume or its server cannot be read, the start reports that.

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "control/time_travel.h"
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 #include "servers/core/deletion_guards.h"
 
 namespace hexad::launcher {

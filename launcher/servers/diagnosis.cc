@@ -10,6 +10,7 @@
 #include "absl/strings/substitute.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
+#include "launcher/server_status.h"
 #include "launcher/servers/postgres/inspection.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/shards/shard_role.h"
@@ -151,17 +152,13 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
   for (const std::string& volume : ServerNames(dir)) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
-    const std::vector<servers::ServerReport> reports = LoadReports(dir, volume);
-    const bool is_up = std::ranges::any_of(reports, [&](const auto& report) {
-      return report.phase == servers::ServerPhase::kServing &&
-             report.generation == server->spec.run_generation();
-    });
+    const servers::ServerView view = LocalViewOf(dir, *server);
     const Engine* engine = FindEngine(server->spec.engine);
-    if (!is_up || engine == nullptr) continue;
+    if (!ServesSpec(view) || engine == nullptr) continue;
     const Serving serving = ServingOf(dir, *engine, *server);
     DiagnoseServer(*engine, *server, serving.recipe_dir, diagnosis);
     // Without a quorum, a read of its files could not even be interrupted.
-    if (engine->name == "postgres" && std::ranges::count(reports, servers::WriteQuorum::kLost,
+    if (engine->name == "postgres" && std::ranges::count(view.reports, servers::WriteQuorum::kLost,
                                                          &servers::ServerReport::quorum) == 0)
       AddPostgresFindings(dir, serving, diagnosis);
     if (!server->spec.shard.exists()) continue;

@@ -10,10 +10,13 @@
 #include "compute/io/register_client.h"
 #include "compute/repair/catalog.h"
 #include "control/servers/init_scripts.h"
+#include "control/servers/retired_ports.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/server_files.h"
 #include "launcher/servers/branch_lock.h"
-#include "launcher/servers/forget_server.h"
+#include "launcher/servers/site_control.h"
+#include "launcher/servers/volume_files.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/core/leftover_settings.h"
@@ -137,7 +140,10 @@ class NameCleaner {
       launcher_.options().say("removing the server of an earlier volume " + name_);
     if (found.scripts)
       RETURN_IF_ERROR(control::RemoveInitScripts(launcher_.cluster(), name_, **scripts));
-    if (found.server) RETURN_IF_ERROR(ForgetServer(launcher_, {name_, *spec}));
+    if (found.server) {
+      RETURN_IF_ERROR(control::RetirePorts(launcher_.cluster(), name_, *spec));
+      RETURN_IF_ERROR(ControlOf(launcher_, name_)->Remove({name_, *spec}));
+    }
     return found.owner == VolumeId() && volume_ ? volume_->id() : found.owner;
   }
 
@@ -198,18 +204,6 @@ absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std:
   // Last, because a repeated drop finds a group by its first server.
   RETURN_IF_ERROR(cleaner.RemoveServer(is_newer).status());
   return cleaner.removed();
-}
-
-absl::Status BindServer(const VolumeEntry& volume, ServerSpec& before, ServerSpec& after) {
-  if (!volume.policy.Owns(before.volume_id)) {
-    return process::Failed(absl::StatusCode::kAborted,
-                           {"volume " + volume.name + " was dropped meanwhile",
-                            "a new volume has its name", "repeat this command"});
-  }
-  if (before.volume_id == VolumeId()) before.volume_id = volume.policy.id;
-  after.volume_id = before.volume_id;
-  after.cloning_from = {};
-  return absl::OkStatus();
 }
 
 }  // namespace hexad::launcher

@@ -17,7 +17,7 @@
 #include "compute/engine.h"
 #include "control/jobs/job.h"
 #include "launcher/launcher.h"
-#include "launcher/servers/server_request.h"
+#include "servers/commands/server_request.h"
 
 namespace hexad::launcher {
 
@@ -48,10 +48,5 @@ using BeforeJobStops = std::function<void(const control::JobSpec&)>;
 absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std::string& name,
                                                   compute::VolumeId dropped,
                                                   const BeforeJobStops& before_stop);
-
-// Makes a server that starts on the volume name it, without counting as a change. ABORTED if `before` is
-// that of a volume that was dropped meanwhile.
-absl::Status BindServer(const compute::VolumeEntry& volume, control::ServerSpec& before,
-                        control::ServerSpec& after);
 
 }  // namespace hexad::launcher

@@ -42,22 +42,20 @@ absl::StatusOr<uint64_t> FindLastCommit(const Launcher& launcher, const std::str
 
 // The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
 absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, uint64_t undo_lsn) {
-  const SiteCommands& site = CommandsOf(launcher);
   launcher.options().say("the upgrade failed; starting the old version");
-  absl::Status started = site.serve(launcher, plain).status();
+  absl::Status started = Serve(launcher, plain).status();
   if (!absl::IsFailedPrecondition(started) || plain.engine == "postgres") return started;
   v1::Target target;
   target.set_lsn(undo_lsn);
-  RETURN_IF_ERROR(site.backtrack(launcher, plain.volume, target).status());
+  RETURN_IF_ERROR(BacktrackWithServer(launcher, plain.volume, target).status());
   launcher.options().say(absl::StrCat("volume ", plain.volume, " backtracked to LSN ", undo_lsn));
-  return site.serve(launcher, plain).status();
+  return Serve(launcher, plain).status();
 }
 
 }  // namespace
 
 absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
                                              const std::string& version) {
-  const SiteCommands& site = CommandsOf(launcher);
   const ServerRequest plain{
       .engine = request.engine, .volume = request.volume, .program_dir = request.program_dir};
   RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
@@ -67,14 +65,14 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), request.volume));
   const control::UpgradeSpec interrupted =
       FindServerSpec(launcher, request.volume).value_or(control::ServerSpec()).upgrade;
-  RETURN_IF_ERROR(site.stop(launcher, request.engine, request.volume));
+  RETURN_IF_ERROR(StopServer(launcher, request.engine, request.volume));
   ASSIGN_OR_RETURN(const uint64_t lsn, FindLastCommit(launcher, request.volume));
   launcher.options().say(absl::StrCat("upgrading to ", version, " after LSN ", lsn));
   request.upgrade = {version, lsn};
-  absl::Status upgraded = site.serve(launcher, request).status();
+  absl::Status upgraded = Serve(launcher, request).status();
   if (upgraded.ok()) {
     // Standbys still have the request, and would repeat the upgrade after a backtrack.
-    ASSIGN_OR_RETURN(const RunningServer server, site.serve(launcher, plain));
+    ASSIGN_OR_RETURN(const RunningServer server, Serve(launcher, plain));
     return UpgradedServer{server, interrupted.version == version ? interrupted.lsn : lsn};
   }
   // Unless the failure has stopped it, the upgrade continues, or the new version has clients.

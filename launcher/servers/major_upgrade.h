@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/servers.h"
 
 namespace hexad::launcher {
 

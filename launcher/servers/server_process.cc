@@ -127,13 +127,6 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
 
 }  // namespace
 
-absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
-  if (const Engine* engine = FindEngine(server.spec.engine)) return engine;
-  return process::Failed(absl::StatusCode::kUnimplemented,
-                         {"this version of Hexad does not support " + server.spec.engine, "",
-                          "use the version that created volume " + server.volume});
-}
-
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs) {
   if (engine.IsInstalled(program_dirs)) return absl::OkStatus();
   return process::Failed(absl::StatusCode::kNotFound,

@@ -21,7 +21,6 @@
 
 namespace hexad::launcher {
 
-absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs);
 absl::Status CheckServerPortFree(const SavedServer& server);
 // Empties the server's temporary directory, and creates the account and the mount points that

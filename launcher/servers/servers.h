@@ -1,5 +1,5 @@
-// The commands that operate database servers. Each changes the server's spec and waits for its
-// supervisors. They take the cluster's lock themselves, and release it before they wait.
+// Runs the commands for database servers (servers/commands/commands.h) on a cluster, whether it is
+// local or on hosts. They take a local cluster's lock themselves, and release it before they wait.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "launcher/launcher.h"
-#include "launcher/servers/server_request.h"
+#include "launcher/server_files.h"
+#include "servers/commands/server_request.h"
 
 namespace hexad::launcher {
 
-// SiteCommands describes these. Serve also wakes a paused server.
+// Refuses what the engine, the site or the cluster's level does not support.
+absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
+
+// It also wakes a paused local server.
 absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request);
 absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
-absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
-                                                           const SavedServer& settings);
+absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
+                                                    const v1::Target& target);
 
+// The rest is for a local cluster.
 struct StartedServers {
   size_t count = 0;          // that were down and now serve
   ProcessNames failed = {};  // volumes
@@ -28,8 +33,5 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher);
 // These two leave the specs unchanged. REQUIRES: the cluster's lock.
 absl::Status StartSupervisors(Launcher& launcher);
 absl::Status StopServers(Launcher& launcher);
-
-absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
-                                                    const v1::Target& target);
 
 }  // namespace hexad::launcher

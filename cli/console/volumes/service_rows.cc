@@ -42,10 +42,12 @@ ServiceRow ServerRow(const control::VolumePicture& volume) {
   const control::ServerStatus& status = volume.server_status;
   ServiceRow row{.kind = "server",
                  .name = volume.server,
-                 .state = status.stopped && status.state == "down" ? "stopped" : status.state,
+                 .state = status.stopped && status.state == control::ServerState::kDown
+                              ? "stopped"
+                              : NameOf(status.state),
                  .address = volume.server_address,
                  .problems = status.problems};
-  if (status.state == "paused") {
+  if (status.state == control::ServerState::kPaused) {
     row.detail = "a connection wakes it";
   } else if (status.endpoint && status.endpoint->clients) {
     row.detail = cli::Count(*status.endpoint->clients,

@@ -77,8 +77,9 @@ absl::StatusOr<SqlReader::Login> WorkloadLogin(const control::ClusterStatus& clu
     return NoWorkload(absl::StrCat("the workload needs PostgreSQL or the SQL endpoint; run a ",
                                    seen->server, " client against ", seen->server_address));
   }
-  if (const std::string& state = seen->server_status.state; state != "up" && state != "paused") {
-    return NoWorkload(absl::StrCat("PostgreSQL on volume ", volume, " is ", state));
+  const control::ServerState state = seen->server_status.state;
+  if (state != control::ServerState::kUp && state != control::ServerState::kPaused) {
+    return NoWorkload(absl::StrCat("PostgreSQL on volume ", volume, " is ", NameOf(state)));
   }
   // Through the endpoint, if there is one: it wakes the server and keeps it awake.
   return SqlReader::Login{

@@ -53,6 +53,20 @@ absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& 
   return CheckMayPause(ConnectionsOf(dir), idle);
 }
 
+// Returns once the endpoint has closed the volume's ports, and will start nothing for it.
+// REQUIRES: its saved spec is stopped.
+absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {
+  const ClusterDir& dir = local.dir();
+  const absl::Status released =
+      process::WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
+        const auto process = dir.Remembered(kEndpoint);
+        if (!process || absl::IsNotFound(Signal(*process, SIGCONT))) return true;
+        const auto report = endpoint::QueryEndpoint(dir.folder(), volume);
+        return report && !report->is_known;
+      });
+  return released.ok() ? RemovePauseMarker(dir, volume) : released;
+}
+
 }  // namespace
 
 std::string ResumeFile(const ClusterDir& dir, const std::string& volume) {
@@ -99,25 +113,15 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
   return PauseOutcome{.is_paused = true};
 }
 
-absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {
-  const ClusterDir& dir = local.dir();
-  const absl::Status released =
-      process::WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
-        const auto process = dir.Remembered(kEndpoint);
-        if (!process || absl::IsNotFound(Signal(*process, SIGCONT))) return true;
-        const auto report = endpoint::QueryEndpoint(dir.folder(), volume);
-        return report && !report->is_known;
-      });
-  return released.ok() ? RemovePauseMarker(dir, volume) : released;
-}
-
 absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server) {
+  const bool has_endpoint =
+      LoadServer(local.dir(), server.volume).value_or(server).spec.endpoint.exists();
   auto stop = BeginStop(local, {server.volume});
   server.spec.stopped = true;
   absl::Status done = CommitServer(local, server);
   if (done.ok()) done = AwaitEndpointRelease(local, server.volume);
   if (!done.ok()) return done;
-  if (!stop.ok() || !server.spec.endpoint.exists()) return stop;
+  if (!stop.ok() || !has_endpoint) return stop;
   auto later = BeginStop(local, {server.volume});
   if (later.ok() && later->mounts.empty()) later->mounts = stop->mounts;
   return later;

@@ -34,10 +34,6 @@ struct PauseOutcome {
 absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
                                          pid_t pid, Duration unused_for);
 
-// Returns once the endpoint has closed the volume's ports, and will start nothing for it.
-// REQUIRES: its saved spec is stopped.
-absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume);
-
 // Saves it as stopped, and then stops whatever its endpoint has started meanwhile.
 // REQUIRES: the cluster's lock.
 absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server);

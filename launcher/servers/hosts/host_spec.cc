@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "launcher/servers/server_process.h"
 #include "process/status_macros.h"
 #include "servers/engines/secret_store.h"
 

@@ -9,7 +9,7 @@
 #include "control/server_register.h"
 #include "control/servers/candidates.h"
 #include "launcher/servers/hosts/host_ports.h"
-#include "launcher/servers/servers.h"
+#include "servers/commands/server_request.h"
 
 namespace hexad::launcher {
 

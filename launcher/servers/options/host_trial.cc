@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "control/servers/server_wait.h"
-#include "launcher/servers/endpoint/settings.h"
 #include "process/status_macros.h"
+#include "servers/commands/endpoint_change.h"
 
 namespace hexad::launcher {
 namespace {

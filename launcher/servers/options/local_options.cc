@@ -3,26 +3,20 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/mounts.h"
-#include "launcher/servers/endpoint/settings.h"
+#include "launcher/server_status.h"
 #include "launcher/servers/options/running_options.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "process/status_macros.h"
+#include "servers/commands/endpoint_change.h"
 #include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {
 
 pid_t ServingMount(const ClusterDir& dir, const std::string& volume,
                    const control::ServerSpec& spec) {
-  const Mount mount = DescribeMount(dir, volume);
-  if (spec.stopped || mount.state != ProcessState::kUp) return 0;
-  for (const servers::ServerReport& report : LoadReports(dir, volume)) {
-    if (report.phase == servers::ServerPhase::kServing && report.mount == mount.process.pid &&
-        report.generation == spec.run_generation())
-      return report.mount;
-  }
-  return 0;
+  const servers::ServerView view = LocalViewOf(dir, {volume, spec});
+  return !spec.stopped && ServesSpec(view) ? view.mount.pid : 0;
 }
 
 absl::StatusOr<bool> TryLocalOptions(const LocalCluster& local, const control::ServerSpec& before,

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/servers/endpoint/settings.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/pool/pool.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/status_macros.h"
+#include "servers/commands/endpoint_change.h"
 #include "servers/engines/server_secrets.h"
 
 namespace hexad::launcher {

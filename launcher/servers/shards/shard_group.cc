@@ -57,7 +57,7 @@ absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard,
   server.spec.shard = shard;
   server.spec.volume_id = id == compute::VolumeId() ? compute::VolumeId(RandomId()) : id;
   server.spec.cloning_from = cloning_from;
-  return CommandsOf(launcher).save_stopped(launcher, server).status();
+  return SaveStoppedServer(launcher, server).status();
 }
 
 absl::Status CheckFreeForGroup(const Launcher& launcher, const std::string& volume) {
@@ -205,7 +205,7 @@ absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const 
     ServerRequest one = request;
     one.volume = group.VolumeOf(index);
     if (one.port) *one.port += index - 1;
-    ASSIGN_OR_RETURN(shards.emplace_back(), CommandsOf(launcher).serve(launcher, one));
+    ASSIGN_OR_RETURN(shards.emplace_back(), Serve(launcher, one));
   }
   RETURN_IF_ERROR(AwaitSlots(launcher, shards));
   if (group.count == 2) {
@@ -220,8 +220,7 @@ absl::Status StopGroup(Launcher& launcher, const ShardSpec& group) {
   absl::Status all;
   for (int index = 1; index <= group.count; ++index) {
     if (HasOtherVolume(launcher, group, index)) continue;
-    const absl::Status stopped =
-        CommandsOf(launcher).stop(launcher, "redis", group.VolumeOf(index));
+    const absl::Status stopped = StopServer(launcher, "redis", group.VolumeOf(index));
     if (!absl::IsNotFound(stopped)) all.Update(stopped);
   }
   return all;
@@ -239,7 +238,7 @@ absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const L
     v1::Target target;
     target.set_lsn(targets.at(index - 1));
     ASSIGN_OR_RETURN(const BacktrackResult went,
-                     CommandsOf(launcher).backtrack(launcher, group.VolumeOf(index), target));
+                     BacktrackWithServer(launcher, group.VolumeOf(index), target));
     undo.push_back(went.volume.newest_left() > 0 ? went.volume.newest_left() : target.lsn());
     launcher.options().say(
         absl::StrCat("volume ", group.VolumeOf(index), " backtracked to LSN ", target.lsn()));

@@ -7,8 +7,8 @@
 #include "absl/status/statusor.h"
 #include "control/servers/candidates.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/servers/server_request.h"
 #include "process/messages/explain.h"
+#include "servers/commands/server_request.h"
 #include "servers/engines/serve_script.h"
 #include "servers/replicas/replication.h"
 

@@ -65,7 +65,7 @@ TEST(CatchUpTest, AServerThatShouldRunNeedsItsStandbys) {
   EXPECT_THAT(ServerObstacles(cluster, {"main"}), IsEmpty()) << "it is stopped";
   status.stopped = false;
   EXPECT_THAT(ServerObstacles(cluster, {}), ElementsAre("redis on volume main is down"));
-  status.state = "up";
+  status.state = ServerState::kUp;
   status.supervisors = {{.candidate = "h1", .active = true, .phase = "serving"}};
   EXPECT_THAT(ServerObstacles(cluster, {}), IsEmpty());
   EXPECT_THAT(ServerObstacles(cluster, {"main"}),

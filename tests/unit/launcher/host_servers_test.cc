@@ -10,14 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "control/servers/server_wait.h"
-#include "control/servers/switchover.h"
 #include "control/status/server_picture.h"
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/hosts/server_needs.h"
 #include "launcher/servers/pool/console_response.h"
+#include "servers/commands/switchover.h"
 
 namespace hexad::control {
 namespace {
@@ -45,9 +44,13 @@ class HostServers : public testing::Test {
   }
   // "wait", "done" or the error's code.
   std::string Verdict(const std::vector<ServerReport>& hosts, int64_t waited_ms) {
-    const auto verdict = judge_.Judge(hosts, process::Millis(waited_ms));
-    if (!verdict.ok()) return absl::StatusCodeToString(verdict.status().code());
-    return *verdict ? "done" : "wait";
+    servers::ServerView view = ViewOnHosts("db", spec_, hosts);
+    view.min_epoch = 5;
+    view.expected_reports = 2;
+    elapsed_.AdvanceTo(Duration::Millis(waited_ms), view);
+    const auto start = AssessServer(view, elapsed_).start;
+    if (!start) return "wait";
+    return start->code == absl::StatusCode::kOk ? "done" : absl::StatusCodeToString(start->code);
   }
   VolumePicture StatusOf(const std::vector<ServerReport>& hosts) const {
     VolumePicture volume{.name = "db", .epoch = 5};
@@ -55,7 +58,7 @@ class HostServers : public testing::Test {
     return volume;
   }
 
-  StartJudge judge_{{.volume = "db", .generation = 2, .min_epoch = 5, .candidates = 2}};
+  servers::StartElapsed elapsed_;
   ServerSpec spec_{.generation = 2, .engine = "postgres", .port = 7432, .stopped = false};
 };
 
@@ -113,11 +116,11 @@ TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
 TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   std::vector hosts = {Host("h1", Phase::kServing, 5), Host("h2", Phase::kStandby)};
   const auto refusal = [&](const std::string& host) {
-    return process::ProblemOf(CheckSwitchover(spec_, hosts, host)).why;
+    return process::ProblemOf(launcher::CheckSwitchover(spec_, hosts, host)).why;
   };
   EXPECT_EQ(refusal("h2"), "h1 runs an older release");
   hosts[0].fitness = hosts[1].fitness = servers::HostFitness();
-  EXPECT_TRUE(CheckSwitchover(spec_, hosts, "h2").ok());
+  EXPECT_TRUE(launcher::CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
   hosts[1].fitness = {.obstacle = process::Problem{"", "it lacks x", ""}};
   EXPECT_EQ(refusal("h2"), "it lacks x");
@@ -226,7 +229,7 @@ TEST_F(HostServers, StatusNamesTheActiveHost) {
   const VolumePicture volume =
       StatusOf({Host("h1", Phase::kServing, 4), Host("::1", Phase::kServing, 5),
                 Host("h3", Phase::kStandby)});
-  EXPECT_EQ(volume.server_status.state, "up");
+  EXPECT_EQ(volume.server_status.state, ServerState::kUp);
   EXPECT_EQ(volume.server_address, "[::1]:7432");
   EXPECT_FALSE(volume.server_status.supervisors.at(0).active);
   EXPECT_TRUE(volume.server_status.problems.empty());
@@ -235,7 +238,7 @@ TEST_F(HostServers, StatusNamesTheActiveHost) {
 
 TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
   const ServerStatus fenced = StatusOf({Host("h1", Phase::kServing, 4)}).server_status;
-  EXPECT_EQ(fenced.state, "down");
+  EXPECT_EQ(fenced.state, ServerState::kDown);
   EXPECT_EQ(fenced.problems.size(), 1);
   EXPECT_THAT(StatusOf({}).server_status.problems.at(0).next,
               testing::ContainsRegex("init --serve [a-z]+:db"));
@@ -250,7 +253,7 @@ TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
 TEST_F(HostServers, StatusNamesAMountThatNoCandidateReports) {
   VolumePicture volume{.name = "db", .mounted_at = "/mnt", .mount = proto::Caller{.host = "h9"}};
   AddServerOnHosts(spec_, {Host("h1", Phase::kStandby)}, volume);
-  EXPECT_EQ(volume.server_status.state, "unsupervised");
+  EXPECT_EQ(volume.server_status.state, ServerState::kUnsupervised);
   EXPECT_THAT(volume.server_status.problems.at(0).why, testing::HasSubstr("at /mnt on h9"));
 }
 
@@ -388,10 +391,10 @@ TEST_F(HostEndpoints, AFailedWakeIsRetriedUntilSomeHostServes) {
 
 TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
   const ServerStatus paused = StatusOf(paused_).server_status;
-  EXPECT_EQ(paused.state, "paused");
+  EXPECT_EQ(paused.state, ServerState::kPaused);
   EXPECT_TRUE(paused.problems.empty());
-  EXPECT_EQ(StatusOf({}).server_status.state, "down");
-  EXPECT_EQ(StatusOf({Peer(Phase::kIdle)}).server_status.state, "down");
+  EXPECT_EQ(StatusOf({}).server_status.state, ServerState::kDown);
+  EXPECT_EQ(StatusOf({Peer(Phase::kIdle)}).server_status.state, ServerState::kDown);
   const ServerReport wanting = Peer(Phase::kStandby, 0, {.has_served = true, .wants_server = true});
   EXPECT_EQ(StatusOf({wanting}).server_status.problems.size(), 1);
 }

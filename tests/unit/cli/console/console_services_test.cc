@@ -19,7 +19,7 @@ using testing::HasSubstr;
 control::VolumePicture PostgresVolume() {
   control::VolumePicture volume{
       .name = "shop", .server = "postgres", .server_address = "127.0.0.1:7081"};
-  volume.server_status.state = "up";
+  volume.server_status.state = control::ServerState::kUp;
   volume.server_status.stopped = false;
   return volume;
 }
@@ -53,7 +53,8 @@ TEST(WorkloadLoginTest, NeedsALocalServerThatSpeaksPostgresProtocol) {
   EXPECT_EQ(WorkloadLogin(cluster, "main")->database, "main");
   EXPECT_FALSE(WorkloadLogin(cluster, "raw").ok());
   EXPECT_FALSE(WorkloadLogin(cluster, "missing").ok());
-  cluster.volumes[0].server_status.state = "down";  // another program may have its port
+  cluster.volumes[0].server_status.state =
+      control::ServerState::kDown;  // another program may have its port
   EXPECT_FALSE(WorkloadLogin(cluster, "shop").ok());
   cluster.volumes[0] = PostgresVolume();
   cluster.volumes[0].server = "redis";

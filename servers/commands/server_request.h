@@ -1,4 +1,4 @@
-// The arguments and results of the commands for database servers, at any site (site_commands.h).
+// The arguments and results of the commands for database servers, at any site (commands.h).
 #pragma once
 
 #include <cstdint>
@@ -6,10 +6,11 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "launcher/server_files.h"
-#include "launcher/servers/endpoint/settings.h"
+#include "compute/engine.h"
 #include "process/cache_settings.h"
 #include "proto/compute.pb.h"
+#include "servers/commands/endpoint_change.h"
+#include "servers/commands/saved_server.h"
 #include "servers/engines/server_options.h"
 
 namespace hexad::launcher {
@@ -41,7 +42,7 @@ inline bool AwaitsItsClone(const control::ServerSpec& spec) {
          (spec.has_init_sql || spec.shard.exists() || spec.cloning_from != compute::VolumeId());
 }
 
-// For SiteCommands::save_stopped. `spec` keeps its ports and its endpoint. ABORTED if it is the spec
+// For a clone, a restore or a mirror, whose server is saved as stopped. `spec` keeps its ports and its endpoint. ABORTED if it is the spec
 // of another volume of that name.
 absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerSpec& spec);
 
@@ -69,8 +70,9 @@ struct BacktrackResult {
   int replicas = 0;  // that were restarted, and serve again
 };
 
-// `undo` is the LSN to return to, or 0.
-absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
-                                   const absl::Status& cause);
+// Makes a server that starts on the volume name it, without counting as a change. ABORTED if `before` is
+// that of a volume that was dropped meanwhile.
+absl::Status BindServer(const compute::VolumeEntry& volume, control::ServerSpec& before,
+                        control::ServerSpec& after);
 
 }  // namespace hexad::launcher

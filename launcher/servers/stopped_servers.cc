@@ -1,15 +1,13 @@
-#include "launcher/servers/site_commands.h"
+#include "launcher/servers/stopped_servers.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "control/servers/init_scripts.h"
-#include "control/upgrade.h"
-#include "control/volume_policy.h"
-#include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/hosts/host_control.h"
+#include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/options/branch_logins.h"
-#include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
@@ -29,47 +27,49 @@ absl::StatusOr<control::ServerSpec> CurrentSpec(Launcher& launcher, const std::s
   return server.spec;
 }
 
-absl::Status CheckLocalPaths(const ServerRequest& request) {
-  const std::string& directory = request.program_dir;
-  const Engine& engine = *FindEngine(request.engine);
-  if (directory.empty() || directory == kDefaultPrograms) return absl::OkStatus();
-  if (directory.find_first_of("\n\"\\") != std::string::npos)
-    return process::WrongUsage(
-        {"--bin has a line break, a double quote or a backslash", "", "rename that directory"});
-  if (!engine.ProgramIn(directory).empty()) return absl::OkStatus();
-  return process::WrongUsage(
-      {absl::StrCat(directory, " has no ", engine.title, " server"), "",
-       "give --bin the directory of " + engine.program.substr(engine.program.rfind('/') + 1)});
+// References stay, so that the server refuses to start instead of dropping a password.
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerLocally(Launcher& launcher,
+                                                                  const SavedServer& settings) {
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+  ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
+  const auto known = SyncServer(launcher, settings.volume);
+  if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
+  SavedServer server{.volume = settings.volume};
+  if (known.ok()) server.spec = known->spec;
+  if (!settings.spec.program_dirs.empty()) server.spec.program_dirs = settings.spec.program_dirs;
+  RETURN_IF_ERROR(AdoptSettings(settings.spec, server.spec));
+  std::vector<std::string>& options = server.spec.options;
+  const std::vector<std::string> references = TakeReferences(options);
+  ASSIGN_OR_RETURN(
+      options,
+      SecretStore(launcher.dir().secrets_folder(), server.volume).Conceal(*engine, options));
+  options.insert(options.end(), references.begin(), references.end());
+  if (!known.ok() || known->spec != server.spec) RETURN_IF_ERROR(CommitServer(launcher, server));
+  return std::vector<std::string>();
+}
+
+// Hosts have no secret files, and their servers require a password in any case.
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& launcher,
+                                                                  const SavedServer& settings) {
+  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+  ASSIGN_OR_RETURN(const control::ServerSpec old,
+                   ReadSpecToReplace(launcher.cluster(), settings.volume));
+  control::ServerSpec spec = old;
+  RETURN_IF_ERROR(AdoptSettings(settings.spec, spec));
+  if (old.port == 0) spec.origin = settings.spec.origin;
+  std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
+  if (spec != old)
+    RETURN_IF_ERROR(
+        control::ServerRegister(launcher.cluster(), settings.volume).Advance(spec).status());
+  return warnings;
 }
 
 }  // namespace
 
-const SiteCommands& CommandsOf(const Launcher& launcher) {
-  static constexpr SiteCommands kLocal{CheckLocalPaths,        Serve, StopServer, SaveStoppedServer,
-                                       BacktrackWithServer,
-                                       /*stores_secrets=*/true};
-  static constexpr SiteCommands kHosts{CheckPathsOnHosts, ServeOnHosts, StopServerOnHosts,
-                                       SaveStoppedServerOnHosts, BacktrackOnHosts};
-  return launcher.record().on_hosts() ? kHosts : kLocal;
-}
-
-absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request) {
-  RETURN_IF_ERROR(CheckEndpointSupported(request.engine, request.endpoint));
-  RETURN_IF_ERROR(CommandsOf(launcher).check_paths(request));
-  const auto saved = FindServerSpec(launcher, request.volume);
-  if (saved.ok() && AwaitsItsClone(*saved) &&
-      absl::IsNotFound(control::FindVolume(launcher.cluster(), request.volume).status())) {
-    return process::Refused({"the clone " + request.volume + " is unfinished", "",
-                             "repeat the command that began it, or: " +
-                                 process::Command({"volume", "drop", request.volume})});
-  }
-  for (const auto& [is_used, what] :
-       {std::pair(!request.program_dir.empty(), "--bin"),
-        std::pair(request.engine == "mysql", "MySQL"),
-        std::pair(request.endpoint.pool_size.has_value(), "--pool-size")}) {
-    if (is_used) RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, what));
-  }
-  return absl::OkStatus();
+absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
+                                                           const SavedServer& settings) {
+  return launcher.record().on_hosts() ? SaveStoppedServerOnHosts(launcher, settings)
+                                      : SaveStoppedServerLocally(launcher, settings);
 }
 
 absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launcher,
@@ -84,7 +84,7 @@ absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launche
   server.spec.has_init_sql = !scripts.All().empty();
   if (server.spec.has_init_sql)
     RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), server.volume, scripts));
-  return CommandsOf(launcher).save_stopped(launcher, server);
+  return SaveStoppedServer(launcher, server);
 }
 
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,

@@ -1,4 +1,4 @@
-#include "launcher/servers/endpoint/settings.h"
+#include "servers/commands/endpoint_change.h"
 
 #include <string>
 

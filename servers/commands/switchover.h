@@ -8,19 +8,17 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/cluster.h"
-#include "control/server_register.h"
-#include "control/servers/candidates.h"
+#include "servers/commands/commands.h"
 
-namespace hexad::control {
+namespace hexad::launcher {
 
 // Refuses unless a server runs, and `host` has it or is a fit standby.
-absl::Status CheckSwitchover(const ServerSpec& spec,
+absl::Status CheckSwitchover(const control::ServerSpec& spec,
                              const std::vector<servers::ServerReport>& candidates,
                              const std::string& host);
 
-// Returns the registered spec once `host` has the volume, or has failed to get it.
-absl::StatusOr<ServerSpec> SwitchOver(const Cluster& cluster, const std::string& volume,
-                                      ServerSpec spec, const std::string& host);
+// Returns once `host` serves. The settings stay as they are. UNAVAILABLE if another host has taken over.
+absl::StatusOr<ObservedServer> SwitchOver(const CommandContext& context, SavedServer server,
+                                          const std::string& host);
 
-}  // namespace hexad::control
+}  // namespace hexad::launcher

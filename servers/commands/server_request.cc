@@ -1,6 +1,7 @@
-#include "launcher/servers/server_request.h"
+#include "servers/commands/server_request.h"
 
 #include "absl/strings/str_cat.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::launcher {
@@ -39,17 +40,17 @@ absl::Status AdoptSettings(const control::ServerSpec& settings, control::ServerS
   return absl::OkStatus();
 }
 
-absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
-                                   const absl::Status& cause) {
-  const process::Problem story = process::ProblemOf(cause);
-  return process::Failed(
-      cause.code(),
-      {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,
-                    " does not start on it"),
-       absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-       undo == 0 ? story.next
-                 : "undo the backtrack: " +
-                       process::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
+absl::Status BindServer(const compute::VolumeEntry& volume, control::ServerSpec& before,
+                        control::ServerSpec& after) {
+  if (!volume.policy.Owns(before.volume_id)) {
+    return process::Failed(absl::StatusCode::kAborted,
+                           {"volume " + volume.name + " was dropped meanwhile",
+                            "a new volume has its name", "repeat this command"});
+  }
+  if (before.volume_id == compute::VolumeId()) before.volume_id = volume.policy.id;
+  after.volume_id = before.volume_id;
+  after.cloning_from = {};
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::launcher
