@@ -78,7 +78,7 @@ struct ServerSpec {
   uint64_t adjusted_in = 0;
   uint64_t adjusted_from = 0;
   process::CacheSettings cache = {};  // hosts ignore its directory
-  // In generation `adjusted_in`, these hosts leave the server to others (servers/switchover.h).
+  // In generation `adjusted_in`, these hosts leave the server to others (servers/commands/switchover.h).
   std::vector<std::string> yielding = {};
   // Of a clone or restore on hosts (servers/clone_policy.h).
   std::string origin = {};  // the volume of `init --serve` that permits it

@@ -11,6 +11,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -236,6 +237,38 @@ TEST_F(JsonFormats, GoldenFilesDecodeAndEncodeToEqualJson) {
   for (const char* name : kFullGoldens) EXPECT_EQ(Outcome(name, Golden(name).dump()), "[]") << name;
   for (const char* name : kSparseGoldens)
     EXPECT_EQ(Outcome(name, Golden(name).dump()), "[]") << name;
+}
+
+// A supervisor adopts the server of an older one, and candidates of two releases work side by side.
+TEST_F(JsonFormats, BothEncodingsOfAServerReportKeepTheirBytes) {
+  using servers::ServerPhase;
+  servers::ServerReport report{.phase = ServerPhase::kServing,
+                               .generation = 9,
+                               .epoch = 17,
+                               .failure = {"cannot start", "the port is taken", "hexad logs db"},
+                               .incident = {"it crashed", "signal 9", "hexad status"},
+                               .notice = "imported data",
+                               .endpoint = {{7400, 16, true, false, 5, 6, 7}},
+                               .pid = 4242424,
+                               .mount = 4300002,
+                               .quorum = servers::WriteQuorum::kLost};
+  const auto golden = [](const std::string& name) {
+    return process::ReadFile(absl::StrCat(kGoldenDirectory, name, ".json")).value();
+  };
+  EXPECT_EQ(EncodeReport(report), golden("supervisor_report"));
+  report.phase = ServerPhase::kStopping;
+  EXPECT_EQ(control::EncodeCandidate(report) + "\n", golden("candidate"));
+  const std::vector<std::tuple<ServerPhase, int, std::string>> stored = {
+      {ServerPhase::kIdle, 0, "idle"},         {ServerPhase::kNoStorage, 1, "idle"},
+      {ServerPhase::kFailed, 2, "failed"},     {ServerPhase::kStarting, 3, "starting"},
+      {ServerPhase::kServing, 4, "serving"},   {ServerPhase::kUnresponsive, 5, "unresponsive"},
+      {ServerPhase::kStopping, 6, "stopping"}, {ServerPhase::kStopOverdue, 7, "stopping"},
+      {ServerPhase::kStandby, 8, "standby"}};
+  for (const auto& [phase, number, name] : stored) {
+    report.phase = phase;
+    EXPECT_EQ(Json::parse(EncodeReport(report)).at("phase"), number);
+    EXPECT_EQ(Json::parse(control::EncodeCandidate(report)).at("phase"), name);
+  }
 }
 
 TEST_F(JsonFormats, DamagedFilesHaveTheRecordedOutcomes) {
