@@ -54,6 +54,12 @@ LocateCommits LocatorOf(control::VolumeView& view) {
   return [&view](uint64_t lsn) { return LocateLsn(view, lsn); };
 }
 
+void DateBranch(CommitTimes& times, HiddenBranch& branch) {
+  branch.last_us = times.At(branch.last_lsn);
+  branch.first_us = times.FirstIn(branch.first_lsn, branch.last_lsn);
+  branch.forked_at_us = times.At(branch.forked_at);
+}
+
 void DateEpochs(CommitTimes& times, EpochNode& root) {
   std::vector<EpochNode*> newest;
   ForEach(root, [&](EpochNode& node) { newest.push_back(&node); });
@@ -79,10 +85,7 @@ DatedHistory DateHistory(const v1::VolumeState& state, LocateCommits locate) {
   DatedHistory history{.root = TreeOf(state.history(), state.vdl()),
                        .branches = HiddenBranchesOf(state.history(), state.vdl())};
   for (size_t i = 0; i < std::min(history.branches.size(), kMostAsked); ++i) {
-    HiddenBranch& branch = history.branches[i];
-    branch.last_us = times.At(branch.last_lsn);
-    branch.first_us = times.FirstIn(branch.first_lsn, branch.last_lsn);
-    branch.forked_at_us = times.At(branch.forked_at);
+    DateBranch(times, history.branches[i]);
   }
   DateEpochs(times, history.root);
   history.complete = !times.failed();
@@ -91,6 +94,17 @@ DatedHistory DateHistory(const v1::VolumeState& state, LocateCommits locate) {
 
 DatedHistory DateHistory(control::VolumeView& view) {
   return DateHistory(view.state(), LocatorOf(view));
+}
+
+HiddenBranch DateBranchLeftBy(const v1::VolumeState& state, LocateCommits locate, uint64_t lsn) {
+  CommitTimes times(state, std::move(locate));
+  HiddenBranch branch = BranchLeftBy(state.history(), state.vdl(), lsn);
+  DateBranch(times, branch);
+  return branch;
+}
+
+HiddenBranch DateBranchLeftBy(control::VolumeView& view, uint64_t lsn) {
+  return DateBranchLeftBy(view.state(), LocatorOf(view), lsn);
 }
 
 int64_t TimeAt(control::VolumeView& view, uint64_t lsn) {

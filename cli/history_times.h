@@ -28,6 +28,10 @@ using LocateCommits = std::function<absl::StatusOr<v1::LocateAnswer>(uint64_t ls
 DatedHistory DateHistory(const v1::VolumeState& state, LocateCommits locate);
 DatedHistory DateHistory(control::VolumeView& view);
 
+// BranchLeftBy, with its times.
+HiddenBranch DateBranchLeftBy(const v1::VolumeState& state, LocateCommits locate, uint64_t lsn);
+HiddenBranch DateBranchLeftBy(control::VolumeView& view, uint64_t lsn);
+
 // The time of the commit with this LSN, visible or hidden. 0: unknown.
 int64_t TimeAt(control::VolumeView& view, uint64_t lsn);
 

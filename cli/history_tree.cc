@@ -167,6 +167,22 @@ std::vector<HiddenBranch> HiddenBranchesOf(const v1::History& history, uint64_t 
   return hidden;
 }
 
+HiddenBranch BranchLeftBy(const v1::History& history, uint64_t vdl, uint64_t lsn) {
+  const std::vector<Steps> whole = WholeHistories(history);
+  const Ranges visible = RangesOf(whole.front(), vdl);
+  Ranges kept;
+  for (int i = 0; i < std::ssize(whole) && !Contains(kept, lsn); ++i) {
+    const uint64_t end = i == 0 ? vdl : history.branches(i - 1).end();
+    kept = RangesOf(whole[static_cast<size_t>(i)], std::min(lsn, end));
+  }
+  HiddenBranch left{.last_lsn = vdl};
+  SetFork(visible, kept, left);
+  for (const auto& [first, last] : visible) {
+    if (last >= left.first_lsn) left.records += last - std::max(first, left.first_lsn) + 1;
+  }
+  return left;
+}
+
 const char* NameOf(EpochBegan how) {
   switch (how) {
     case EpochBegan::kCreated:

@@ -45,11 +45,15 @@ struct HiddenBranch {
   int64_t forked_at_us = 0;
   int64_t first_us = 0;
   int64_t last_us = 0;
+  uint64_t records = 0;  // that are hidden; only BranchLeftBy counts them
 };
 
 // The one that was left last comes first. Omits a state that has expired, and one whose commits
 // have all been visible again since it was left: it is now a part of a later state.
 std::vector<HiddenBranch> HiddenBranchesOf(const v1::History& history, uint64_t vdl);
+
+// What a backtrack to the commit `lsn`, visible or on a branch, would hide.
+HiddenBranch BranchLeftBy(const v1::History& history, uint64_t vdl, uint64_t lsn);
 
 // The node itself, then what is below it, child by child.
 template <class Node, class Visit>

@@ -7,12 +7,14 @@
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/remove_region.h"
 #include "cli/format.h"
+#include "cli/history_times.h"
 #include "cli/past.h"
 #include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/server_effects.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
+#include "cli/verbs/costs.h"
 #include "cli/verbs/verbs.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
@@ -45,6 +47,15 @@ absl::Status CannotGoBack(const BacktrackOptions& options, const absl::Status& w
                  std::string(why.message()), process::Command({"history", options.volume})});
 }
 
+// "33.0 s of commits (5,500 log records)"
+std::string AmountOf(const HiddenBranch& hidden) {
+  if (hidden.records == 0) return "nothing";
+  std::string records = Count(hidden.records, "log record");
+  if (hidden.first_us == 0 || hidden.last_us <= hidden.first_us) return records;
+  return absl::StrCat(Seconds(static_cast<double>(hidden.last_us - hidden.first_us) / 1e6),
+                      " of commits (", records, ")");
+}
+
 // The branch is returned to; what is visible now is left.
 void PrintReturn(const Session& session, const BacktrackOptions& options, uint64_t lsn,
                  const v1::VolumeState& state, const v1::HistoryBranch& branch) {
@@ -69,8 +80,13 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
   const auto found = view.Locate(target);
   if (!found.ok()) return CannotGoBack(options, found.status());
   const v1::Commit& before = found->before();
+  const std::string amount = AmountOf(DateBranchLeftBy(view, before.lsn()));
+  const nlohmann::ordered_json cost =
+      ToJson(CostInShort{.text = "it hides " + amount, .bad = true});
   if (const auto* branch = BranchWith(state, before.lsn())) {
     PrintReturn(session, options, before.lsn(), state, *branch);
+    session.Say("would hide " + amount);
+    if (session.json) session.Add("cost", cost);
     PrintEffects(session, effects);
     return absl::OkStatus();
   }
@@ -79,7 +95,8 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
                                 {"dry_run", true},
                                 {"would_fork_at", CommitJson(before)},
                                 {"vdl", state.vdl()},
-                                {"can_go_back_to", state.history().retained_from()}};
+                                {"can_go_back_to", state.history().retained_from()},
+                                {"cost", cost}};
     if (found->has_after()) json["first_invisible"] = CommitJson(found->after());
     session.Print(json);
     PrintEffects(session, effects);
@@ -88,8 +105,7 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
   std::cout << "would backtrack to  " << CommitText(before) << "\n";
   if (found->has_after()) {
     std::cout << "would hide          " << CommitText(found->after()) << " to LSN "
-              << Thousands(state.vdl()) << ": " << Count(state.vdl() - before.lsn(), "log record")
-              << " at most; kept as a branch\n";
+              << Thousands(state.vdl()) << ": " << amount << "; kept as a branch\n";
   } else {
     std::cout << "would hide          nothing: that is the newest commit\n";
   }

@@ -61,14 +61,23 @@ class HistoryTimes : public testing::Test {
     Restart();
   }
 
-  DatedHistory Read() {
+  v1::VolumeState State() {
     compute::VolumeStatus status;
     status.history = path_;
     v1::VolumeState state;
     state.set_vdl(vdl().value());
     compute::TellSteps(status, state.mutable_history());
     state.mutable_history()->set_retained_from(retained_from_);
-    return DateHistory(state, [this](uint64_t lsn) { return Locate(lsn); });
+    return state;
+  }
+  DatedHistory Read() {
+    return DateHistory(State(), [this](uint64_t lsn) { return Locate(lsn); });
+  }
+  // Its records; its first and last second.
+  Row HiddenBy(uint64_t target) {
+    const HiddenBranch branch =
+        DateBranchLeftBy(State(), [this](uint64_t lsn) { return Locate(lsn); }, target);
+    return {branch.records, branch.first_us / kSecond, branch.last_us / kSecond};
   }
 
   std::vector<Row> Rows() {
@@ -146,6 +155,21 @@ TEST_F(HistoryTimes, EachStateThatWasLeftHasOneRowWithTheTimeOfItsLastCommit) {
   const HiddenBranch newest = Read().branches.front();
   EXPECT_EQ(newest.forked_at, early);
   EXPECT_EQ(newest.forked_at_us, 10 * kSecond);
+}
+
+TEST_F(HistoryTimes, ADryRunCountsTheRecordsAndSecondsThatWouldBeHidden) {
+  const uint64_t early = Write(10);
+  Write(2);
+  Restart();
+  const uint64_t last = Write(3);
+  EXPECT_EQ(HiddenBy(early), Row(15, 11, 15)) << "the LSNs between epochs are no records";
+  EXPECT_EQ(std::get<0>(HiddenBy(last)), 0U);
+  Backtrack(early);
+  EXPECT_EQ(std::get<0>(HiddenBy(last)), 0U) << "an undo at once";
+  const uint64_t second = Write(4);
+  EXPECT_EQ(HiddenBy(last), Row(12, 116, 119));
+  Backtrack(last);
+  EXPECT_EQ(HiddenBy(second), Row(15, 11, 15));
 }
 
 TEST_F(HistoryTimes, AStateThatWasLeftTwiceHasOneRow) {
