@@ -47,6 +47,7 @@ ClusterWatcher::ClusterWatcher(launcher::Launcher launcher, Watched watched, con
                                RowCounter& rows, EventHub& hub)
     : launcher_(std::move(launcher)),
       watched_(std::move(watched)),
+      own_(own),
       workloads_(workloads),
       prober_(prober),
       commits_(commits),
@@ -112,7 +113,8 @@ void ClusterWatcher::TellVolumes(int64_t now) {
     volumes.push_back({{"name", volume.name},
                        {"writer", writer},
                        {"address", NullIfEmpty(has_server ? volume.server_address : volume.sql)},
-                       {"clone_engine", NullIfEmpty(CloneEngine(launcher_.dir(), volume))}});
+                       {"clone_engine", NullIfEmpty(CloneEngine(launcher_.dir(), volume))},
+                       {"droppable", own_.HasCloned(volume.timeline)}});
   }
   if (volumes == volumes_) return;
   volumes_ = std::move(volumes);
@@ -131,8 +133,8 @@ void ClusterWatcher::LookOnce() {
   FollowVolume();
   const int64_t now = NowMillis();
   TellFaults(now);
+  TellVolumes(now);
   if (each_second) {
-    TellVolumes(now);
     TellCommits(now);
     TellHistory(now);
   }

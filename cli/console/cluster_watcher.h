@@ -56,6 +56,7 @@ class ClusterWatcher {
 
   launcher::Launcher launcher_;
   const Watched watched_;
+  const OwnRuns& own_;
   const SqlWorkloads& workloads_;
   Prober& prober_;
   CommitFeed& commits_;

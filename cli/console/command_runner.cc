@@ -69,7 +69,10 @@ void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::tim
     return;
   }
   if (words[0] == "clone") {
-    if (const auto made = find_(words[2]); made.ok()) ground_.clones[words[2]] = *made;
+    const auto made = find_(words[2]);
+    if (!made.ok()) return;  // then it cannot be dropped from a page
+    ground_.clones[words[2]] = *made;
+    own_runs_.Cloned(made->timeline);
   }
   if (words[0] == "volume") ground_.clones.erase(words[2]);
 }

@@ -1,5 +1,6 @@
 // When this console ran which command: the cluster's journal tells of those of a terminal as well,
-// and a page shall hear of each once. Thread-safe.
+// and a page shall hear of each once. Also which clones it made. Thread-safe, and unlike
+// CommandRunner it does not block while a command runs.
 #pragma once
 
 #include <algorithm>
@@ -7,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +35,14 @@ class OwnRuns {
       return run.words == words && run.begin_ms <= at_ms && at_ms <= run.end_ms;
     });
   }
+  void Cloned(uint64_t timeline) {
+    absl::MutexLock lock(&mutex_);
+    clones_.insert(timeline);
+  }
+  bool HasCloned(uint64_t timeline) const {
+    absl::MutexLock lock(&mutex_);
+    return clones_.contains(timeline);
+  }
 
  private:
   static constexpr size_t kKept = 100;
@@ -44,6 +54,7 @@ class OwnRuns {
 
   mutable absl::Mutex mutex_;
   std::deque<Run> runs_ ABSL_GUARDED_BY(mutex_);
+  std::set<uint64_t> clones_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace hexad::console

@@ -1,13 +1,17 @@
-"""Finds text that overlaps other text in a page, including the labels on its canvases."""
+"""Finds text that overlaps other text in a page, including the labels and rings on its canvases, and progress bars."""
 
 # From now on, each canvas keeps the labels that were drawn since it was last cleared.
 RECORD_LABELS = """(context => {
   if (context.records) return;
-  const {fillText, clearRect} = context;
+  const {arc, fillText, clearRect} = context;
   context.records = true;
   context.clearRect = function (...area) {
     this.canvas.labels = [];
     clearRect.apply(this, area);
+  };
+  context.arc = function (x, y, radius, ...angles) {
+    this.canvas.labels?.push({text: 'a ring', left: x - radius, right: x + radius, top: y - radius, bottom: y + radius});
+    arc.call(this, x, y, radius, ...angles);
   };
   context.fillText = function (text, x, y) {
     const ink = this.measureText(text);
@@ -43,6 +47,10 @@ OVERLAPS = """(() => {
       const ink = {left, right, top: top + height / 8, bottom: bottom - height / 8};  // without the leading
       add(element, range, data, ink);
     }
+  }
+  for (const bar of document.querySelectorAll('progress:not([hidden])')) {
+    const {left, top, right, bottom} = bar.getBoundingClientRect();
+    add(bar, bar, 'a progress bar', {left, right, top: top - 4, bottom});  // it must not touch the text above
   }
   for (const canvas of document.querySelectorAll('canvas')) {
     if (!canvas.labels) return [`#${canvas.id} is not drawn yet`];

@@ -114,7 +114,7 @@ class SimulatedCluster:
                for name in self.options.volumes]
         clones = [epoch["volume"] for epoch in self.epochs if epoch["how"] == "clone"]
         return own + [{"name": name, "writer": engine if name in self.served else "", "clone_engine": engine,
-                       "address": self.served.get(name)} for name in clones]
+                       "address": self.served.get(name), "droppable": True} for name in clones]
 
     def history(self):
         return {"volume": self.options.volume, "epochs": self.epochs, "branches": self.branches}

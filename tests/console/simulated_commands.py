@@ -191,7 +191,7 @@ class Commands:
         if then is None:
             first = grouped(cluster.seconds[0]["lsn"])
             raise Refused(f"volume {argv[1]} did not go back: its history begins at LSN {first}")
-        hidden, end = round(cluster.rows) - then["rows"], cluster.lsn
+        end = cluster.lsn
         if not dry_run:
             cluster.rows = float(then["rows"])
             left = {"epoch": cluster.epoch["epoch"], "last_lsn": end, "t0": then["t"], "t1": cluster.now,
@@ -199,5 +199,5 @@ class Commands:
             cluster.branches = [left, *(branch for branch in cluster.branches if branch["last_lsn"] != lsn)]
             cluster.begin_epoch("backtrack", self.place(then["epoch"], then["t"], lsn))
         return {"says": f"volume {argv[1]} backtracked to LSN {grouped(lsn)} in 7 ms; what was left is kept",
-                "cost": cost(f"hides {grouped(hidden)} rows, which stay on a branch"),
+                "cost": cost(f"it hides {(cluster.now - then['t']) // 1000} s of commits", bad=True),
                 "undo": ["backtrack", argv[1], "--to", str(end)]}

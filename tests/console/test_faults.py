@@ -78,6 +78,7 @@ class Faults(page_case.PageCase):
         self.page.click("#confirm-yes")
         self.page.expect('[data-target="n1"] span', "cut off")
         self.page.click("#heal")
+        self.page.expect("#said", "healed n1; started n3, n4")
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
 
     def test_a_held_key_is_one_press(self):

@@ -78,6 +78,19 @@ class Layout(page_case.PageCase):
         self.page.show(1280, 720)
         self.page.wait("one screen on a laptop", lambda: not self.page.run(SCROLLS_DOWN, "main"))
 
+    def test_fits_with_hidden_branches_and_a_repair(self):
+        def backtrack_often(cluster, commands):
+            for seconds in (55, 15, 12):
+                cluster.advance(cluster.now + seconds * 1000)
+                commands.run(["backtrack", "main", "--to", str(cluster.second_at(cluster.now - 4000)["lsn"])], False)
+            commands.run(["slow", "n2"], dry_run=False)
+
+        repair = {"repair": {"text": "n6 gets 1 of 1 PG, 40 %.", "percent": 40}}
+        self.open(change=backtrack_often, edit=lambda name, data: data | repair if name == "state" else data)
+        self.page.expect("#repair", "40 %")
+        self.check_all_sizes()
+        self.assertGreater(self.page.run("document.getElementById('chart').labels.filter(l => /, kept/.test(l.text)).length"), 1)
+
     def test_fits_with_replicas_a_backup_and_long_names(self):
         name = "a-volume-whose-name-is-as-long-as-any-that-hexad-would-accept"
         options = simulated_cluster.Options(engine="postgres", volume=name, volumes=(name,),

@@ -45,10 +45,14 @@ class Travel(page_case.PageCase):
         self.open_shared()
         before, epoch = self.page.number("#rows"), self.page.number("#epoch")
         self.look_back(20)
-        self.page.press("g", "y")
+        self.page.press("g")
+        self.page.expect("#confirm", " s of commits.")
+        self.page.press("y")
         self.page.expect("#epoch", str(epoch + 1))
         self.page.press("u")
-        self.page.expect("#confirm", "Backtrack volume main?")
+        self.page.expect("#confirm", "Undo the backtrack of volume main?")
+        self.page.expect("#confirm", "It returns to the branch as of")
+        self.page.expect("#confirm-yes", "Undo")
         self.page.press("y")
         self.page.expect("#epoch", str(epoch + 2))
         self.page.wait("all rows are back", lambda: self.page.number("#rows") >= before)
@@ -79,6 +83,23 @@ class Travel(page_case.PageCase):
         self.page.expect("#said", "volume dev is dropped")
         self.page.wait("dev is gone", lambda: "dev cloned" not in self.page.text("#kept"))
 
+    def test_offers_no_drop_of_a_clone_that_another_console_made(self):
+        server = self.open()
+        self.page.press("/", *"clone main dev", "Enter", "Escape")
+        self.page.expect("#kept", "Drop")
+        self.page.expect("#undo", "Undo")
+        with server.lock:
+            server.tell("volumes", [volume | {"droppable": False} for volume in server.cluster.volumes()])
+        self.page.expect_hidden("#undo")
+        self.page.expect("#kept", "dev cloned")
+        self.assertNotIn("Drop", self.page.text("#kept"))
+
+    def test_does_not_ask_about_a_backtrack_that_would_be_refused(self):
+        self.open_shared()
+        self.page.press("/", *"backtrack main --to 0", "Enter")
+        self.page.expect("#said", "its history begins at")
+        self.assertEqual(self.page.text("#confirm"), "")
+
     def test_dates_each_row_by_its_data(self):
         def at(hour, minute, second):
             return int(datetime.datetime.now().replace(hour=hour, minute=minute, second=second).timestamp() * 1000)
@@ -91,8 +112,9 @@ class Travel(page_case.PageCase):
                              branch(1000, None, None)],
                 "epochs": [epoch(1, "create", 0, None),
                            epoch(1, "clone", at(0, 0, 40), None, (1, at(0, 0, 20)), "dev")]}
-        self.open(edit=lambda name, data: data | told if name == "history" else data)
-        self.page.expect("#kept", "dev")
+        self.open(change=lambda _cluster, commands: commands.run(["clone", "main", "dev"], dry_run=False),
+                  edit=lambda name, data: data | told if name == "history" else data)
+        self.page.expect("#kept", "Drop")
         self.assertEqual(self.page.text("#kept").replace("\xa0", " ").splitlines(), [
             "As of 00:01:33, left last", "Return", "33 seconds hidden, LSN 3,000",
             "dev cloned as of 00:00:20", "Drop",
@@ -202,6 +224,25 @@ class Tour(page_case.PageCase):
         self.page.expect("#tour", "1 of 6")
         self.page.press("Escape")
         self.page.expect_hidden("#tour")
+
+    def test_every_step_works_and_offers_nothing_twice(self):
+        server = self.open(keep_tour=True)
+        first_act = "#tour-acts button"
+        self.page.expect("#tour", "1 of 6")
+        for part, effect in (("#confirm", "Start a workload"), ("#said", "n6 killed"), ("#said", "az:c killed")):
+            self.page.click("#tour-next")
+            self.page.click(first_act)
+            self.page.expect(part, effect)
+            if part == "#confirm":
+                self.page.press("y")
+            self.page.wait("it is not offered again", lambda: self.page.text(f"{first_act}:first-child:disabled"))
+        self.page.expect("#said", "writes continue")
+        self.page.click(f"{first_act}:last-child")
+        self.page.expect("#said", "started n5, n6")
+        self.assertIsNotNone(server.cluster.workload)
+        self.page.click("#tour-next")
+        self.page.expect("#tour", "5 of 6")
+        self.assertNotIn("query", self.page.text("#tour"), "a volume of files shows none")
 
     def test_lists_the_keys(self):
         self.open_shared()

@@ -142,7 +142,7 @@ function draw() {
   const faults = placeFaults(context);
   const top = 4 + FAULT_ROW * (faults.some(fault => fault.row === 1) ? 2 : 1);
   const room = height - top - AXIS;
-  const treeHeight = Math.min(room * (hasSessions() ? 0.3 : 0.45), wantedHeight(axis.from, view.minutes));
+  const treeHeight = Math.min(room * (hasSessions() ? 0.3 : 0.45), wantedHeight(axis));
   const acksEnd = top + room - treeHeight;
   const sessionsEnd = hasSessions() ? Math.round(top + (acksEnd - top) * 0.42) : top;
   const commitsEnd = sessionsEnd + (acksEnd - sessionsEnd) * 0.36;

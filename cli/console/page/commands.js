@@ -2,7 +2,7 @@
 import {confirm} from './confirm.js';
 import {byId, setClass, setText} from './dom.js';
 import {commandText} from './format.js';
-import {mayAct, model} from './model.js';
+import {mayAct, model, volumeNamed} from './model.js';
 import {needsDryRun, questionFor} from './questions.js';
 import {changed, drawOn} from './redraw.js';
 import {run} from './server.js';
@@ -19,8 +19,8 @@ export function showCommand(argv) {
   if (document.activeElement !== line) line.value = argv ? commandText(argv) : '';
 }
 
-export function say({rc, says, next = ''}) {
-  setText(byId('said'), [says, next].filter(Boolean).join('. Next: '));
+export function say({rc, says, next = '', earlier = ''}) {
+  setText(byId('said'), `${earlier && `${earlier}; `}${[says, next].filter(Boolean).join('. Next: ')}`);
   setClass(byId('said'), 'bad', rc !== 0);
 }
 
@@ -51,7 +51,7 @@ async function send(argv, {isDry = false} = {}) {
 }
 
 // The command that the user agreed to, or that needs no confirmation; otherwise null.
-async function agreedCommand(argv, chosen) {
+async function agreedCommand(argv, context) {
   if (argv.includes('--dry-run')) return argv;
   let dryRun = null;
   if (needsDryRun(argv)) {
@@ -60,25 +60,31 @@ async function agreedCommand(argv, chosen) {
     if (dryRun?.rc !== 0) return null;
     say({rc: 0, says: ''});
   }
-  const question = questionFor(argv, {chosen, dryRun});
+  const question = questionFor(argv, {...context, dryRun});
   if (!question) return argv;
   const agreed = question.argv ?? argv;
   return await confirm({...question, command: question.yes ? commandText(agreed) : ''}) ? agreed : null;
 }
 
 // The only way to run a command, so that no button or key bypasses its question. Returns whether it was done.
-// `chosen` is the timeline's moment, for a command that uses it.
-export async function act(argv, chosen = null) {
-  const agreed = canRun(argv) && await agreedCommand(argv, chosen);
+// `context` is for questionFor(), and `earlier` is what the last command said, if the same click ran it.
+export async function act(argv, {earlier = '', ...context} = {}) {
+  const agreed = canRun(argv) && await agreedCommand(argv, context);
   const answer = agreed && await send(agreed);
   if (!answer) return false;
-  model.ran = answer;
+  model.ran = {...answer, earlier};
   changed('ran', {soon: true});
   return answer.rc === 0;
 }
 
+// A clone may be gone by now, or the console that made it.
+function undoCommand() {
+  const back = model.ran?.undo;
+  return back?.[0] === 'volume' && !volumeNamed(back[2])?.droppable ? null : back;
+}
+
 export function undo() {
-  if (model.ran?.undo) act(model.ran.undo);
+  if (undoCommand()) act(undoCommand(), {isUndo: true});
 }
 
 function recall(step) {
@@ -105,9 +111,11 @@ byId('undo').addEventListener('click', undo);
 
 // Also what was run in a terminal, or by another page.
 drawOn(['ran'], () => {
-  const {argv, undo: back} = model.ran;
   if (!isRunning) say(model.ran);
-  if (byId('menu').hidden) showCommand(argv);  // else what the menu points at stays
+  if (byId('menu').hidden) showCommand(model.ran.argv);  // else what the menu points at stays
+});
+drawOn(['ran', 'volumes'], () => {
+  const back = undoCommand();
   byId('undo').hidden = !back;
   byId('undo').title = back ? commandText(back) : '';
 });

@@ -26,8 +26,9 @@ function cloneServer(name) {
 
 function cloneItem({volume, fork}) {
   const link = make('a', {href: `?volume=${encodeURIComponent(volume)}`}, volume);
-  return make('li', {class: 'clone'}, make('i'), make('span', {}, link, ` cloned ${asOf(fork)}`),
-              commandButton('Drop', ['volume', 'drop', volume, '--force']), cloneServer(volume));
+  const drop = volumeNamed(volume)?.droppable ? commandButton('Drop', ['volume', 'drop', volume, '--force']) : null;
+  return make('li', {class: 'clone'}, make('i'), make('span', {}, link, ` cloned ${asOf(fork)}`), drop,
+              cloneServer(volume));
 }
 
 function branchItem({start, end, lastLsn}, isLeftLast) {

@@ -10,7 +10,7 @@ export const model = {
   seconds: [],   // oldest first, of the last hour
   commits: [],   // oldest first
   sessions: [],  // samples of pg_stat_activity, oldest first
-  volumes: [],   // {name, writer, address, clone_engine}
+  volumes: [],   // {name, writer, address, clone_engine, droppable}
   faults: [],
   epochs: [],
   branches: [],  // hidden ones, the most recently left first
@@ -66,7 +66,8 @@ const handlers = {
     model.branches = history.branches;
   },
   ran(ran) {
-    model.ran = ran;
+    const isEcho = `${ran.argv} ${ran.says}` === `${model.ran?.argv} ${model.ran?.says}`;  // of this page's own command
+    if (!isEcho) model.ran = ran;
   },
 };
 

@@ -14,17 +14,18 @@ function backtrackTarget(argv) {
 }
 
 // `chosen` is the moment at the timeline's cursor, if the command came from there.
-function backtrackQuestion(argv, chosen) {
+function backtrackQuestion(argv, {chosen, isUndo, dryRun}) {
   const to = backtrackTarget(argv) ?? '?';
   const {engine, rows} = model.state?.volume ?? {};
   const target = /^\d+$/.test(to) ? `LSN\xa0${number(Number(to))}` : to;
   const branch = currentTree().branches.find(({lastLsn}) => String(lastLsn) === to);
   const ending = isKnown(branch?.end) ? `${asOf({t: branch.end})} (${target})` : `that ends at ${target}`;
   return {
-    title: `Backtrack volume ${model.hello.volume}?`,
+    title: `${isUndo ? 'Undo the backtrack of' : 'Backtrack'} volume ${model.hello.volume}?`,
     lines: [
       chosen ? `It is rewound to ${clock(chosen.t)}, ${duration(serverNow() - chosen.t)} ago (${target}).`
         : branch ? `It returns to the branch ${ending}.` : `It is rewound to ${target}.`,
+      sentence(dryRun.cost?.text),
       isKnown(chosen?.rows) && isKnown(rows)
         && `The query returns ${number(chosen.rows)} there, and ${number(rows)} now.`,
       engine ? `${serverName(engine)} restarts if it is running, and open transactions may fail.`
@@ -35,7 +36,7 @@ function backtrackQuestion(argv, chosen) {
         : 'It stops replicating from other servers, and its own replicas need a new copy of the data.'),
       'Newer commits are hidden, not deleted. Undo brings them back until the volume’s retention expires.',
     ],
-    yes: 'Backtrack',
+    yes: isUndo ? 'Undo' : 'Backtrack',
   };
 }
 
@@ -87,14 +88,14 @@ function stopQuestion(argv) {
   };
 }
 
-export const needsDryRun = argv => FAULTS.includes(argv[0]) || argv[0] === 'volume' || argv.includes('--force');
+export const needsDryRun = argv => [...FAULTS, 'volume', 'backtrack'].includes(argv[0]) || argv.includes('--force');
 
 // What to pass to confirm(), or null if the command can run at once. `dryRun` is the server's response, if the command
 // needs one. A question with `argv` is about that command instead.
-export function questionFor(argv, {chosen, dryRun}) {
+export function questionFor(argv, {chosen, isUndo, dryRun}) {
   if (argv[0] === 'volume') return dropQuestion(argv, dryRun);
+  if (argv[0] === 'backtrack') return backtrackQuestion(argv, {chosen, isUndo, dryRun});
   if (dryRun) return faultQuestion(argv, dryRun);
-  if (argv[0] === 'backtrack') return backtrackQuestion(argv, chosen);
   if (argv.includes('--stop')) return stopQuestion(argv);
   return argv[0] === 'workload' && argv[1] === 'start' ? workloadQuestion() : null;
 }

@@ -56,7 +56,7 @@ function repairText({nodes, repaired, repair}) {
   if (!repaired) return 'All copies are complete.';
   const {node, records, s: seconds} = repaired;
   const time = seconds < 0.1 ? 'under 0.1' : seconds.toFixed(1);
-  return `All copies are complete. The last repair: ${node}, ${count(records, 'record')} in ${time} s.`;
+  return `All copies are complete. The last repair: ${node}, ${count(records, 'record')} in ${time}\xa0s.`;
 }
 
 drawOn(['state'], () => {

@@ -10,8 +10,8 @@ const running = () => model.state?.workload?.running ?? null;
 const toggleWorkload = () => act(['workload', running() ? 'stop' : 'start', model.hello.volume]);
 
 async function healAll() {
-  if (model.hello.test_cluster) await act(['heal']);
-  await act(['up']);
+  if (!model.hello.test_cluster) await act(['up']);
+  else if (await act(['heal'])) await act(['up'], {earlier: model.ran.says});
 }
 
 function progressText({commits, errors, error, left_s: left}) {

@@ -26,5 +26,5 @@ for (const [id, command] of [['clone', cloneHere], ['go-back', goBackHere]]) {
 }
 byId('clone').addEventListener('click', () => act(cloneHere()));
 byId('go-back').addEventListener('click', async () => {
-  if (await act(goBackHere(), moment())) lookAtTime(null);
+  if (await act(goBackHere(), {chosen: moment()})) lookAtTime(null);
 });

@@ -10,7 +10,7 @@ import {colors, fonts} from './theme.js';
 const FIRST_LANE = 18;
 const LANE = 24;
 const LEAST_LANE = 15;
-const LABEL_MS_PER_MINUTE = 9000;  // room for a branch's label, by minutes of the axis
+const LABEL_GAP = 12;
 let tree = {line: [], branches: [], clones: []};
 let laneOf = new Map();  // of what hangs from the line
 
@@ -18,21 +18,32 @@ drawOn(['history', 'hello'], () => { tree = readTree(model, model.hello?.volume)
 
 export const currentTree = () => tree;
 
+// A branch's label follows its end, or precedes its fork, or else lies on its line. `from` and `to` enclose both.
+function layOut({context, left, right, x}, branch) {
+  const text = isKnown(branch.start) ? `${span(branch.end - branch.start)}, kept` : 'kept';
+  context.font = `400 11px ${fonts.sans}`;
+  const {width} = context.measureText(text);
+  const [fork, end] = [x(branch.fork.t), x(branch.end)];
+  const at = [end + 9, fork - 6 - width].find(start => start >= left && start + width + 3 < right) ?? end - 9 - width;
+  return {branch, text, at, from: Math.min(fork, at), to: Math.max(end, at + width)};
+}
+
 // Gives each branch and clone of the window the first lane that is free.
-function packLanes(from, minutes) {
+function packLanes(axis) {
   const freeAt = [];
   laneOf = new Map();
-  for (const branch of tree.branches.filter(({end}) => end > from).sort((a, b) => a.fork.t - b.fork.t)) {
-    const lane = freeAt.findIndex(free => free < branch.fork.t);
+  const layouts = tree.branches.filter(({end}) => end > axis.from).map(branch => layOut(axis, branch));
+  for (const {branch, from, to} of layouts.sort((a, b) => a.from - b.from)) {
+    const lane = freeAt.findIndex(free => free < from);
     const index = lane < 0 ? freeAt.length : lane;
-    freeAt[index] = branch.end + LABEL_MS_PER_MINUTE * minutes;
+    freeAt[index] = to + LABEL_GAP;
     laneOf.set(branch, index);
   }
   [...tree.clones].reverse().forEach((clone, index) => laneOf.set(clone, freeAt.length + index));
   return freeAt.length + tree.clones.length;
 }
 
-export const wantedHeight = (from, minutes) => FIRST_LANE + 10 + LANE * Math.max(1, packLanes(from, minutes));
+export const wantedHeight = axis => FIRST_LANE + 10 + LANE * Math.max(1, packLanes(axis));
 
 function drawFork({context, x}, fork, yOf, toY, color) {
   const fromX = x(fork.t);
@@ -68,7 +79,7 @@ function shorten(context, text, width) {
 function drawEpochs(axis, line, labels) {
   const {context, left, right, x} = axis;
   let nextRing = Infinity;
-  let labelStart = right + 50;
+  let labelStart = right + 3;
   for (const epoch of tree.line.toReversed()) {
     const [start, end] = [x(epoch.t0), x(epoch.until)];
     if (end > left) fill(context, 'ok', start, line - 2, Math.max(1, end - start), 4);
@@ -84,7 +95,7 @@ function drawEpochs(axis, line, labels) {
 }
 
 function drawBranch(axis, branch, yOf, labels) {
-  const {context, left, right, x} = axis;
+  const {context, left, x} = axis;
   const y = yOf(branch);
   const [start, end] = [x(branch.start ?? 0), x(branch.end)];
   const hasFork = branch.fork.t > axis.from;
@@ -100,10 +111,8 @@ function drawBranch(axis, branch, yOf, labels) {
   context.stroke();
   context.setLineDash([]);
   drawRing(context, end, y, 'mid', 3.5);
-  const text = isKnown(branch.start) ? `${span(branch.end - branch.start)}, kept` : 'kept';
-  const width = context.measureText(text).width;
-  if (end + width + 12 < right) labels.push([text, end + 9, y + 4, {}]);
-  else labels.push([text, Math.max(left, bend - 14 - width), y + 4, {}]);
+  const {text, at} = layOut(axis, branch);
+  labels.push([text, at, y + 4, {}]);
 }
 
 function drawClone(axis, clone, yOf, labels) {

@@ -159,7 +159,9 @@ TEST_F(CommandRunnerTest, ADryRunThatFailedIsNoConsent) {
 TEST_F(CommandRunnerTest, OnlyItsOwnClonesCanBeDropped) {
   EXPECT_THAT(Run({"volume", "drop", "lab"}).dump(),
               HasSubstr("no clone that this console has made"));
+  EXPECT_FALSE(runner_.own_runs().HasCloned(clone_.timeline));
   Run({"clone", "main", "lab"});
+  EXPECT_TRUE(runner_.own_runs().HasCloned(clone_.timeline)) << "so its page offers Drop";
   EXPECT_EQ(Run({"volume", "drop", "lab"})["rc"], 0);
   EXPECT_THAT(Run({"volume", "drop", "lab"}).dump(),
               HasSubstr("no clone that this console has made"));
