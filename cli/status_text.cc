@@ -12,6 +12,7 @@
 #include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "cli/target.h"
+#include "control/status/placement.h"
 #include "control/status/problems.h"
 #include "control/status/repair_text.h"
 #include "launcher/faults.h"
@@ -117,29 +118,15 @@ void PrintNodes(const control::ClusterStatus& cluster, bool colour, std::ostream
   table.Print(out, colour);
 }
 
-std::string ServerZone(const control::ServerStatus& status, const control::ClusterStatus& cluster) {
-  const auto active =
-      std::ranges::find(status.supervisors, true, &control::SupervisorPicture::active);
-  if (active == status.supervisors.end()) return "";
-  for (const control::ComputePicture& compute : cluster.computes) {
-    if (compute.record.id == active->candidate && !compute.record.az.empty()) {
-      return "   zone " + compute.record.az;
-    }
-  }
-  return "";
-}
-
-std::string ServerStandbys(const control::ServerStatus& status) {
+std::string ServerStandbys(const control::Placement& placement) {
   std::vector<std::string> hosts;
-  for (const control::SupervisorPicture& one : status.supervisors) {
-    const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
-    if (one.phase == "standby" || (may_pause && one.phase == "idle"))
-      hosts.push_back(one.candidate);
+  for (const control::Standby& standby : placement.standbys) {
+    if (standby.ready) hosts.push_back(standby.name);
   }
   return hosts.empty() ? ", no standby" : ", standby on " + absl::StrJoin(hosts, ", ");
 }
 
-std::string WriterOf(const control::VolumePicture& volume) {
+std::string WriterOf(const control::VolumePicture& volume, const control::Placement& placement) {
   if (!volume.may_be_primary()) return absl::StrCat(NameOf(*volume.role), ", takes no writes");
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
@@ -152,7 +139,7 @@ std::string WriterOf(const control::VolumePicture& volume) {
       return absl::StrCat(volume.server, " is ", NameOf(status.state));
     return absl::StrCat(
         volume.server, " at ", volume.server_address,
-        status.pid == 0 ? ServerStandbys(status) : absl::StrCat(", pid ", status.pid));
+        status.pid == 0 ? ServerStandbys(placement) : absl::StrCat(", pid ", status.pid));
   }
   if (volume.writer.empty()) return "no writer";
   if (volume.mount.has_value() && volume.writer_pid == 0) {
@@ -222,10 +209,11 @@ void PrintHealth(const control::Problems& problems, bool colour, std::ostream& o
 void PrintVolume(const control::VolumePicture& volume, const control::ClusterStatus& cluster,
                  bool colour, std::ostream& out) {
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);
+  const control::Placement placement = control::PlacementOf(volume, cluster);
   out << "Volume " << volume.name << "   epoch " << volume.epoch << "   VDL "
       << Thousands(volume.vdl) << "   VCL " << Thousands(volume.vcl) << "   "
-      << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume)
-      << ServerZone(volume.server_status, cluster);
+      << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume, placement);
+  if (!volume.server.empty() && !placement.zone.empty()) out << "   zone " << placement.zone;
   if (!volume.sql.empty()) out << "   sql " << volume.sql;
   if (volume.tables)
     out << "\n  DynamoDB " << volume.tables->url << "   " << volume.tables->summary;
@@ -241,9 +229,11 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterSta
     if (std::ranges::any_of(volume.pgs, lacks)) missing.push_back(node.id);
   }
   out << (missing.empty() ? "none" : absl::StrCat("on ", absl::StrJoin(missing, ", "))) << "\n";
-  out << "  Can lose now: "
-      << CanLoseInWords(slack.write, slack.read, control::AcceptsOnlyDeletions(volume, cluster))
+  out << "  Can lose now: " << CanLoseInWords(slack, control::AcceptsOnlyDeletions(volume, cluster))
       << ".\n";
+  if (slack.write.azs > 0 && !placement.zone.empty()) {
+    out << "  But " << placement.ZoneLossText() << ".\n";
+  }
   PrintPast(volume, out);
   if (volume.reads.has_value()) out << PageReadsText(*volume.reads);
 }
@@ -319,25 +309,31 @@ std::string Suggestions(const control::ClusterStatus& cluster) {
   return absl::StrJoin(lines, "    ");
 }
 
+std::string CanLoseAndWrite(const quorum::Slack& write, bool only_deletions) {
+  if (write.nodes < 0) return "writes have stopped";
+  if (write.nodes == 0) {
+    return absl::StrCat("no node: one more lost node stops ",
+                        only_deletions ? "deletions" : "writes");
+  }
+  std::string words = "any " + Count(write.nodes, "node");
+  if (write.azs > 0)
+    absl::StrAppend(&words, " or ", InWords(write.azs), write.azs == 1 ? " AZ" : " AZs");
+  return words + (only_deletions ? " and still delete" : " and still write");
+}
+
 }  // namespace
+
+std::string CanLoseInWords(const control::VolumeSlack& slack, bool only_deletions) {
+  if (!slack.leased) return CanLoseInWords(slack.write, slack.read, only_deletions);
+  if (slack.write.nodes < 0) return "the database is down until the write quorum returns";
+  if (slack.write.nodes == 0) return "no node: one more lost node stops the database";
+  return CanLoseAndWrite(slack.write, only_deletions) + "; beyond that, the database stops";
+}
 
 std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read,
                            bool only_deletions) {
-  const char* still = only_deletions ? " and still delete" : " and still write";
   const auto nodes = [](int n) { return absl::StrCat(InWords(n), n == 1 ? " node" : " nodes"); };
-  const auto azs = [](int n) { return absl::StrCat(InWords(n), n == 1 ? " AZ" : " AZs"); };
-  std::string words;
-  if (write.nodes < 0) {
-    words = "writes have stopped";
-  } else if (write.nodes == 0) {
-    words = only_deletions ? "no node: one more lost node stops deletions"
-                           : "no node: one more lost node stops writes";
-  } else {
-    words = absl::StrCat("any ", write.nodes, write.nodes == 1 ? " node" : " nodes");
-    if (write.azs > 0) absl::StrAppend(&words, " or ", azs(write.azs));
-    absl::StrAppend(&words, still);
-  }
-  absl::StrAppend(&words, "; ");
+  std::string words = CanLoseAndWrite(write, only_deletions) + "; ";
   if (read.nodes < 0) return absl::StrCat(words, "reads have stopped");
   if (read.az_plus_nodes > 0) {
     absl::StrAppend(&words, "one AZ and ", nodes(read.az_plus_nodes));

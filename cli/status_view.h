@@ -32,5 +32,7 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out);
 // "any 2 nodes or one AZ and still write; one AZ and one node and still read".
 std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read,
                            bool only_deletions = false);
+// The same for one volume. A server under a lease has no reads without writes.
+std::string CanLoseInWords(const control::VolumeSlack& slack, bool only_deletions = false);
 
 }  // namespace hexad::cli

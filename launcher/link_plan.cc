@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/status/placement.h"
 #include "launcher/look.h"
 #include "launcher/targets.h"
 #include "process/messages/explain.h"
@@ -68,6 +69,15 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
     if (was == is) continue;
     costs.push_back({control::SlackOf(volume, cluster, {was.begin(), was.end()}),
                      control::SlackOf(volume, cluster, {is.begin(), is.end()})});
+    if (costs.back().after.can_write) continue;
+    for (const control::Standby& standby : control::PlacementOf(volume, cluster).standbys) {
+      const ProcessNames lost = CutOffFrom(
+          dir.record(), rules, volume.server.empty() ? standby.name : ServersIn(standby.zone));
+      if (standby.ready &&
+          control::SlackOf(volume, cluster, {lost.begin(), lost.end()}).can_write) {
+        costs.back().failover_zone = standby.zone;
+      }
+    }
   }
   return costs;
 }

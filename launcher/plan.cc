@@ -115,6 +115,12 @@ void AddRemarks(const control::ClusterStatus& cluster, Plan& plan) {
     if (volume == cluster.volumes.end() || volume->writer.empty()) continue;
     const ProcessNames names = plan.Names();
     if (std::ranges::find(names, volume->writer) != names.end()) continue;
+    if (cost.after.leased && !cost.after.can_write) {
+      plan.remarks.push_back(absl::StrCat(
+          volume->server, " on volume ", volume->name,
+          " loses its lease: it is killed within 5 s, and restarts when nodes are back"));
+      continue;
+    }
     plan.remarks.push_back(absl::StrCat(volume->writer, " writes to volume ", volume->name,
                                         cost.after.can_write
                                             ? " and keeps running"

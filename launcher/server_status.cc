@@ -25,16 +25,20 @@ servers::VolumeMount VolumeMountOf(const Mount& mount) {
 }
 
 void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
-                      control::ServerStatus& status) {
+                      const servers::ServerReport* active, control::ServerStatus& status) {
   const std::vector<FolderProcess> strays = dir.Strays();
   for (const ComputeRecord& compute : dir.record().Computes()) {
     const std::string name = SupervisorName(server.volume, compute.id);
     const ProcessState state = dir.StateOf(name);
     if (!server.spec.stopped && state != ProcessState::kUp) {
+      const bool is_standby = active != nullptr && active->name != compute.id;
       status.problems.push_back(
           {absl::StrCat("the supervisor of volume ", server.volume, " for ", compute.id,
                         state == ProcessState::kPaused ? " is paused" : " is down"),
-           "it cannot check or restart the server", process::Command({"up"})});
+           is_standby ? "it cannot take over if the server's zone fails"
+                      : "it cannot check or restart the server",
+           process::Command({"up"})});
+      if (is_standby) status.standby_problems[compute.id] = status.problems.back();
     }
     for (const FolderProcess& stray : strays) {
       if (stray.name != name) continue;
@@ -119,6 +123,8 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     volume.server_address = server->address();
   }
   status.pid = view.mount.pid;
+  status.leased = !server->spec.stopped && !dir.record().standbys.empty() &&
+                  (status.pid == 0 || RunsUnderLease(status.pid));
   if (dir.record().faults && status.pid != 0) status.links = EndpointOf(dir, volume.name);
   AddEndpointStatus(dir, *server, endpoint_is_silent, status);
   const servers::ServerReport* active = control::AddAssessment(view, status);
@@ -126,13 +132,13 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   for (const servers::ServerReport& report : view.reports)
     status.supervisors.push_back({report.name, report.pid, &report == active});
   if (status.state == control::ServerState::kUp && !dir.record().standbys.empty() &&
-      !RunsUnderLease(status.pid)) {
+      !status.leased) {
     status.notes.push_back(
         {ServerTitle(*server) + " runs without a lease",
          "it started before the standby, and fails over more slowly in a partition",
          process::Command({"restart", volume.name})});
   }
-  CheckSupervisors(dir, *server, status);
+  CheckSupervisors(dir, *server, active, status);
 }
 
 }  // namespace hexad::launcher

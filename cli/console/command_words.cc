@@ -56,6 +56,10 @@ std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
                         " is up. Connect: ", end.printed.value("connect", ""));
   }
   const std::vector<std::string>& lines = end.lines;
+  if (words[0] == "heal" && lines.size() > 2 && end.printed.contains("summary")) {
+    return (end.printed.value("dry_run", false) ? "would heal " : "healed ") +
+           end.printed.value("summary", "");
+  }
   if (lines.empty() && end.printed.contains("cost")) return end.printed["cost"].value("text", "");
   return absl::StrJoin(lines, "; ");
 }

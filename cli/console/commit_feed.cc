@@ -47,6 +47,18 @@ Json ReceiptJson(const v1::CommitReceipt& receipt) {
 
 }  // namespace
 
+RecentCounts::Counts RecentCounts::Update(int64_t now_ms, Counts totals) {
+  constexpr int64_t kWindowMillis = 5'500;  // five samples, which come about once a second
+  const auto has_fallen = [&totals](const auto& last) { return totals[last.first] < last.second; };
+  if (!samples_.empty() && std::ranges::any_of(samples_.back().second, has_fallen)) {
+    samples_.clear();  // another writer counts
+  }
+  samples_.emplace_back(now_ms, totals);
+  while (samples_.front().first < now_ms - kWindowMillis) samples_.pop_front();
+  for (const auto& [name, count] : samples_.front().second) totals[name] -= count;
+  return totals;
+}
+
 // One a second: the newest that most nodes have answered, as of one that is under way the rest
 // would look late. At first all, so that a page has something to compare with.
 void CommitFeed::TakeReceipts(const v1::RecentCommitsAnswer& answer, News& news) {
@@ -79,7 +91,7 @@ void CommitFeed::Take(const v1::RecentCommitsAnswer& answer, int64_t now_ms,
     news.seconds.push_back(SecondJson(second, watched ? rows : std::nullopt));
     seconds_.push_back({second.t_ms(), news.seconds.back()});
   }
-  fourth_ = {answer.fourth_ack().begin(), answer.fourth_ack().end()};
+  fourth_ = fourth_totals_.Update(now_ms, {answer.fourth_ack().begin(), answer.fourth_ack().end()});
   TakeReceipts(answer, news);
 }
 
@@ -108,8 +120,8 @@ CommitFeed::News CommitFeed::Ask(const control::Cluster& cluster, const Writer& 
   const bool idle = answer.ok() || !writer.runs();
   News news;
   absl::MutexLock lock(&mutex_);
+  fourth_.clear();
   if (answer.ok()) Take(*answer, now_ms, rows, news);
-  if (!writer.reports()) fourth_.clear();
   // After a long pause only its end is told.
   while (seconds_.empty() || now_ms - seconds_.back().t_ms > kLatestMillis) {
     const int64_t next = seconds_.empty() ? 0 : seconds_.back().t_ms + kSecondMillis;

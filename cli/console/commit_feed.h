@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -16,6 +17,16 @@
 #include "control/admin_client.h"
 
 namespace hexad::console {
+
+// Turns counters that grow since the writer's start into what they gained in the last five seconds.
+class RecentCounts {
+ public:
+  using Counts = std::map<std::string, uint64_t>;
+  Counts Update(int64_t now_ms, Counts totals);
+
+ private:
+  std::deque<std::pair<int64_t, Counts>> samples_;  // of one writer, oldest first
+};
 
 // Thread-safe: Ask is called by one thread, what it found is read by many.
 class CommitFeed {
@@ -37,7 +48,7 @@ class CommitFeed {
   std::vector<nlohmann::ordered_json> CommitsAfter(int64_t t_ms) const;
   // The newest that had ended by then. null: nobody noted it.
   nlohmann::ordered_json SecondAt(int64_t t_ms) const;
-  // How many boxcars each node made durable, as the fourth that had them.
+  // How many recent boxcars each node made durable, as the fourth that had them.
   std::map<std::string, uint64_t> fourth() const;
 
  private:
@@ -58,6 +69,7 @@ class CommitFeed {
   std::deque<Event> seconds_ ABSL_GUARDED_BY(mutex_);
   std::deque<Event> commits_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, uint64_t> fourth_ ABSL_GUARDED_BY(mutex_);
+  RecentCounts fourth_totals_ ABSL_GUARDED_BY(mutex_);
   uint64_t newest_receipt_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

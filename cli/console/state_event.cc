@@ -1,15 +1,15 @@
 #include "cli/console/state_event.h"
 
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "cli/console/json_values.h"
 #include "cli/console/volumes/service_rows.h"
+#include "cli/console/volumes/tolerance.h"
+#include "control/status/placement.h"
 #include "control/status/problems.h"
 #include "control/status/repair_text.h"
-#include "control/status/slack.h"
 #include "launcher/link_plan.h"
 
 namespace hexad::console {
@@ -28,12 +28,15 @@ std::string ServerHostsText(const VolumePicture& volume) {
   return text;
 }
 
-Json VolumeJson(const VolumePicture* volume, const std::string& name, const Course& course) {
+Json VolumeJson(const VolumePicture* volume, const ClusterStatus& cluster, const std::string& name,
+                const Course& course) {
   Json json = {{"name", name}, {"epoch", nullptr}, {"vdl", nullptr}};
   if (volume != nullptr) {
     json["epoch"] = NullIfZero(volume->epoch);
     json["vdl"] = volume->vdl;
+    json["zone"] = NullIfEmpty(control::PlacementOf(*volume, cluster).zone);
   }
+  json["gone"] = volume == nullptr && control::CheckVolumesKnown(cluster).ok();
   json["writer"] = course.writer.state_name();
   json["writer_name"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->writer);
   json["mode"] = volume != nullptr && volume->mode ? Json(NameOf(*volume->mode)) : Json(nullptr);
@@ -163,48 +166,20 @@ Json NodesJson(const ClusterStatus& cluster, const launcher::ClusterRecord& reco
   return nodes;
 }
 
-struct Loss {
-  int nodes;
-  int azs;
-};
-constexpr std::array<Loss, 4> kLosses{{{1, 0}, {2, 0}, {0, 1}, {1, 1}}};
-
-bool Survives(const quorum::Slack& slack, const Loss& loss) {
-  if (loss.azs == 0) return slack.nodes >= loss.nodes;
-  return loss.nodes == 0 ? slack.azs >= loss.azs : slack.az_plus_nodes >= loss.nodes;
-}
-
-Json CanLoseJson(const ClusterStatus& cluster, const VolumePicture* volume) {
-  if (volume == nullptr) return nullptr;
-  const control::VolumeSlack slack = control::SlackOf(*volume, cluster);
-  Json losses = Json::array();
-  for (const Loss& loss : kLosses) {
-    losses.push_back({{"nodes", loss.nodes},
-                      {"azs", loss.azs},
-                      {"writes", Survives(slack.write, loss)},
-                      {"reads", Survives(slack.read, loss)}});
-  }
-  return {{"up", slack.up},
-          {"now", {{"writes", slack.can_write}, {"reads", slack.can_read}}},
-          {"if", losses}};
-}
-
 }  // namespace
 
 Json StateOf(const ClusterStatus& cluster, const launcher::ClusterRecord& record,
              const std::string& volume, const Course& course) {
   const auto found = std::ranges::find(cluster.volumes, volume, &VolumePicture::name);
   const VolumePicture* seen = found == cluster.volumes.end() ? nullptr : &*found;
-  return {
-      {"volume", VolumeJson(seen, volume, course)},
-      {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
-      {"fourth", course.fourth},
-      {"repair", RepairJson(cluster)},
-      {"hot_keys", seen == nullptr ? Json::array() : HotKeysOf(*seen)},
-      {"services", seen == nullptr ? Json::array()
-                                   : ServiceRows(*seen, cluster.jobs, cluster.dynamodb_problems)},
-      {"repaired", RepairedJson(cluster, seen)},
-      {"can_lose", CanLoseJson(cluster, seen)}};
+  return {{"volume", VolumeJson(seen, cluster, volume, course)},
+          {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
+          {"fourth", course.fourth},
+          {"repair", RepairJson(cluster)},
+          {"hot_keys", seen == nullptr ? Json::array() : HotKeysOf(*seen)},
+          {"services", seen == nullptr ? Json::array() : ServiceRows(*seen, cluster)},
+          {"repaired", RepairedJson(cluster, seen)},
+          {"tolerance", ToleranceOf(seen, cluster, course.writer.state)}};
 }
 
 }  // namespace hexad::console

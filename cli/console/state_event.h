@@ -16,7 +16,7 @@ namespace hexad::console {
 // What a single look at the cluster does not tell.
 struct Course {
   Writer writer = {};
-  std::map<std::string, uint64_t> fourth = {};  // how many boxcars each node made durable
+  std::map<std::string, uint64_t> fourth = {};  // boxcars that each node made durable lately
   std::optional<int64_t> rows = {};             // that the probe found
   bool holds_files = false;
   std::string endpoint = {};  // in a test cluster: whose links the writer uses

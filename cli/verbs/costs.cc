@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/status_view.h"
+#include "control/status/placement.h"
+#include "launcher/machine/folder_processes.h"
 
 namespace hexad::cli {
 namespace {
@@ -34,6 +38,54 @@ const control::VolumeCost* WorstOf(const launcher::Costs& costs) {
   return worst == costs.volumes.end() ? nullptr : &*worst;
 }
 
+std::string FailoverText(const std::string& zone) {
+  return "a failover to zone " + zone + " disconnects clients";
+}
+
+// What the clients of a volume see without a write quorum.
+std::string OutageText(const control::VolumeCost& cost) {
+  if (!cost.failover_zone.empty()) return FailoverText(cost.failover_zone);
+  if (cost.after.leased) {
+    return cost.before.can_write ? "the database stops" : "the database has stopped already";
+  }
+  return absl::StrCat(cost.before.can_write ? "writes stop" : "writes have stopped already",
+                      cost.after.can_read ? ", reads continue" : ", and so do reads");
+}
+
+// The worst volume's. If a database server's differs, that comes first.
+std::string OutageText(const launcher::Costs& costs, const control::VolumeCost& worst) {
+  std::string server;
+  std::string other;
+  for (const control::VolumeCost& cost : costs.volumes) {
+    if (cost.after.can_write) continue;
+    std::string& text = cost.after.leased ? server : other;
+    if (text.empty() || &cost == &worst) text = OutageText(cost);
+  }
+  if (server.empty() || other.empty() || server == other) return server.empty() ? other : server;
+  return absl::StrCat(server, "; on volumes without a server, ", other);
+}
+
+// What the clients of a volume see when the plan ends its writer.
+std::string WriterLossText(const launcher::Plan& plan, const control::VolumePicture& volume) {
+  using launcher::Action;
+  if (plan.action == Action::kRestart) return "writes stop for a moment";
+  const control::Placement placement = control::PlacementOf(volume, plan.cluster);
+  const bool is_server = !volume.server.empty();
+  const auto survives = [&, hurt = plan.Names()](const std::string& name) {
+    return std::ranges::count(hurt,
+                              is_server ? launcher::SupervisorName(volume.name, name) : name) == 0;
+  };
+  if (is_server && !placement.name.empty() && survives(placement.name)) {
+    return "a restart of the database disconnects clients";
+  }
+  for (const control::Standby& standby : placement.standbys) {
+    if (standby.ready && survives(standby.name)) return FailoverText(standby.zone);
+  }
+  return absl::StrCat(
+      is_server ? "the database stops" : "writes stop",
+      plan.action == Action::kPause ? " until it is resumed" : " until there is a writer again");
+}
+
 CostInShort OfQuorums(const launcher::Costs& costs) {
   if (!costs.known.ok()) {
     return {.text = "too few nodes respond to assess the impact", .bad = true};
@@ -55,10 +107,11 @@ CostInShort OfQuorums(const launcher::Costs& costs) {
     return {.text = absl::StrCat("writes continue: ", remain, spare ? "" : ", none to spare"),
             .bad = false};
   }
-  const std::string writes =
-      worst->before.can_write ? "writes stop" : "writes have stopped already";
-  return {.text = after.can_read ? absl::StrCat(writes, ", reads continue: ", remain)
-                                 : absl::StrCat(writes, ", and so do reads: ", remain),
+  const auto fails_over = [](const control::VolumeCost& cost) {
+    return cost.after.can_write || !cost.failover_zone.empty();
+  };
+  return {.text = absl::StrCat(OutageText(costs, *worst),
+                               std::ranges::all_of(costs.volumes, fails_over) ? "" : ": " + remain),
           .bad = true,
           .breaks = worst->BreaksRead()    ? "reads"
                     : worst->BreaksWrite() ? "writes"
@@ -74,12 +127,14 @@ CostInShort InShort(const launcher::Plan& plan) {
     return {.text = "no impact: stopped processes start"};
   }
   CostInShort cost = OfQuorums(plan.costs);
-  if (plan.ends_a_writer && cost.breaks.empty()) {
-    const char* until = plan.action == Action::kPause     ? "until it is resumed"
-                        : plan.action == Action::kRestart ? "for a moment"
-                                                          : "until there is a writer again";
-    return {.text = absl::StrCat("writes stop ", until, "; nothing acknowledged is lost"),
-            .bad = true};
+  if (plan.ends_a_writer && !cost.bad) {
+    const launcher::ProcessNames ended = plan.Running();
+    std::set<std::string> effects;
+    for (const control::VolumePicture& volume : plan.cluster.volumes) {
+      if (std::ranges::count(ended, volume.writer) > 0)
+        effects.insert(WriterLossText(plan, volume));
+    }
+    return {.text = absl::StrJoin(effects, "; ") + "; nothing acknowledged is lost", .bad = true};
   }
   if (plan.action == Action::kWipe) {
     absl::StrAppend(&cost.text, cost.bad ? "; too few peers may remain to rebuild it"
@@ -119,7 +174,7 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
                              after)
               << ", "
               << QuorumAfter("read", cost.before.can_read, after.can_read, after.read_need, after)
-              << "\n  could lose then: " << CanLoseInWords(after.write, after.read) << "\n";
+              << "\n  could lose then: " << CanLoseInWords(after) << "\n";
     if (after.lacks_votes && after.can_write) {
       std::cout << "  too few voters remain for its name and for repairs\n";
     }

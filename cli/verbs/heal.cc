@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/faults/end_fault.h"
 #include "cli/faults/fault_timer.h"
+#include "cli/format.h"
 #include "cli/status/fault_marks.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/link_plan.h"
@@ -22,6 +24,15 @@ struct HealOptions {
   uint64_t expire = 0;  // the id of a fault, for its timer
   std::string after;
 };
+
+// "n2: fsync +50 ms, 18 links". Cutting one zone off takes that many.
+std::string SummaryOf(launcher::FaultsInForce faults) {
+  const size_t all = launcher::InWords(faults).size();
+  faults.links = {};
+  std::vector<std::string> parts = launcher::InWords(faults);
+  if (all > parts.size()) parts.push_back(Count(all - parts.size(), "link"));
+  return absl::StrJoin(parts, ", ");
+}
 
 absl::Status RunHeal(const Session& session, const HealOptions& options) {
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
@@ -48,7 +59,10 @@ absl::Status RunHeal(const Session& session, const HealOptions& options) {
     session.Say(absl::StrCat("nothing to heal: no network or disk fault is active",
                              options.target.empty() ? "" : " on " + options.target));
   }
-  if (session.json) session.Print({{"healed", ended}, {"dry_run", options.dry_run}});
+  if (session.json) {
+    session.Print(
+        {{"healed", ended}, {"summary", SummaryOf(faults)}, {"dry_run", options.dry_run}});
+  }
   return absl::OkStatus();
 }
 

@@ -205,8 +205,11 @@ struct ServerStatus {
   ServerState state = ServerState::kDown;
   bool stopped = true;  // it is not meant to run
   int pid = 0;          // of its mount
+  bool leased = false;  // it is killed without a write quorum; if down, after its next start
   std::vector<SupervisorPicture> supervisors = {};
   std::vector<process::Problem> problems = {};
+  // By supervisor: those of `problems` that concern only a standby, and not the server's clients.
+  std::map<std::string, process::Problem> standby_problems = {};
   std::vector<process::Problem> notes = {};
   std::vector<process::Problem> findings = {};  // of its host, for doctor; nothing waits for them
   std::optional<EndpointStatus> endpoint = {};

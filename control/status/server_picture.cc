@@ -62,6 +62,7 @@ const ServerReport* AddAssessment(const servers::ServerView& view, ServerStatus&
   const servers::ServerAssessment server = AssessServer(view);
   status.state = server.state;
   status.stopped = view.spec.stopped;
+  status.standby_problems = server.standby_problems;
   for (const process::Problem& problem : server.problems)
     (problem.severity == process::Severity::kNote ? status.notes : status.problems)
         .push_back(problem);
@@ -93,6 +94,7 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& c
   AddEndpointOnHosts(spec, candidates, ActiveCandidateOf(candidates, volume.epoch), volume);
   ServerStatus& status = volume.server_status;
   const ServerReport* active = AddAssessment(view, status);
+  status.leased = !spec.stopped;
   const bool is_paused = status.state == ServerState::kPaused;
   for (const ServerReport& one : view.reports) {
     const bool is_unfit = StandsBy(one, spec) && !one.is_fit();

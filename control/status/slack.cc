@@ -72,6 +72,7 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
                     const std::set<std::string>& lost) {
   VolumeSlack slack;
   slack.volume = volume.name;
+  slack.leased = !volume.server.empty() && volume.server_status.leased;
   if (volume.pgs.empty()) return slack;
   const std::set<NodeId> gone = NodeIdsOf(lost);
   std::set<NodeId> unreachable = CutOffFromWriter(volume, cluster);

@@ -32,6 +32,7 @@ struct VolumeSlack {
   quorum::Slack read;
   bool lacks_votes = false;  // too few voters to change a name or decide a repair
   bool lacks_names = false;  // too few even to look up a name
+  bool leased = false;  // its database server stops when writes do, so clients cannot read either
 };
 
 std::set<NodeId> NodeIdsOf(const std::set<std::string>& names);
@@ -59,6 +60,7 @@ ClusterSlack SlackOf(const ClusterStatus& cluster);
 struct VolumeCost {
   VolumeSlack before;
   VolumeSlack after;
+  std::string failover_zone = {};  // after a partition, a standby there still has a write quorum
   bool BreaksWrite() const;
   bool BreaksRead() const { return before.can_read && !after.can_read; }
   bool BreaksVotes() const {

@@ -148,6 +148,8 @@ void AddReportedProblems(const ServerView& view, ServerAssessment& server) {
     if (one.fitness && one.fitness->obstacle && !view.spec.stopped) {
       server.problems.push_back(*one.fitness->obstacle);
       server.problems.back().what = one.name + " is not fit to run " + TitleOf(view);
+      if (server.active != nullptr && server.active != &one)
+        server.standby_problems[one.name] = server.problems.back();
     }
     if (!one.incident.what.empty()) server.problems.push_back(AsNote(one.incident));
     if (!one.notice.empty()) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -103,6 +104,8 @@ struct ServerAssessment {
   const ServerReport* active = nullptr;         // in the view: the one that has the volume
   std::vector<process::Problem> problems = {};  // including notes
   std::optional<StartOutcome> start = {};       // nothing: keep waiting
+  // By supervisor: those of `problems` that concern only a standby.
+  std::map<std::string, process::Problem> standby_problems = {};
 };
 
 // REQUIRES: `view.advice` has both functions.

@@ -10,7 +10,8 @@ RECORD_LABELS = """(context => {
     clearRect.apply(this, area);
   };
   context.arc = function (x, y, radius, ...angles) {
-    this.canvas.labels?.push({text: 'a ring', left: x - radius, right: x + radius, top: y - radius, bottom: y + radius});
+    this.canvas.labels?.push({text: 'a ring', left: x - radius, right: x + radius, top: y - radius,
+                              bottom: y + radius});
     arc.call(this, x, y, radius, ...angles);
   };
   context.fillText = function (text, x, y) {

@@ -238,5 +238,36 @@ class Server(unittest.TestCase):
         first(console, "state", lambda state: state["volume"]["writer"] == "paused")
 
 
+class Standby(unittest.TestCase):
+    def test_what_is_predicted_for_a_server_happens(self):
+        cluster = self.enterContext(contextlib.closing(Cluster(HEXAD, "--faults", "--standbys", "1")))
+        cluster.run("redis")
+        console = self.enterContext(contextlib.closing(Console(cluster, "redis")))
+
+        def headline(text):
+            return first(console, "state", lambda state: text in state["tolerance"]["text"])
+
+        def cost(*argv):
+            return console.run(*argv, "--dry-run")["cost"]["text"]
+
+        own = headline("causes a failover")["volume"]["zone"]
+        other = {"a": "b", "b": "a"}[own]
+        self.assertIn(f"a failover to zone {other}", cost("kill", f"az:{own}"))
+        self.assertIn(f"a failover to zone {other}", cost("cut", f"az:{own}", f"az:{other},az:c"))
+        cluster.run("cut", f"az:{own}", "--force")
+        first(console, "state", lambda state: state["volume"]["zone"] == other)
+        cluster.run("slow", "n6", "--disk", "5ms")
+        self.assertRegex(console.run("heal")["says"], r"^healed n6: fsync \+5 ms, \d+ links$")
+        headline(f"losing zone {other} causes a failover to zone {own}")
+
+        cluster.run("kill", f"az:{own}")
+        server, standby = headline("If one more node fails, the database stops")["services"][:2]
+        self.assertEqual((server["state"], server["bad"], standby["state"]), ("up", False, "down"), server)
+        self.assertIn("the database stops", cost("kill", "n5"))
+        cluster.run("kill", "n5", "--force")
+        headline("The database has stopped")
+        first(console, "state", lambda state: state["services"][0]["state"] != "up")
+
+
 if __name__ == "__main__":
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)

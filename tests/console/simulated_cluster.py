@@ -145,8 +145,20 @@ class SimulatedCluster:
 
         rows = [{"nodes": n, "azs": z, "writes": answers(WRITE_QUORUM, n, z), "reads": answers(READ_QUORUM, n, z)}
                 for n, z in ((0, 0), (1, 0), (2, 0), (0, 1), (1, 1))]
-        up = sum(n.answers and not n.refill and n not in without for n in self.nodes)
-        return {"up": up, "now": {"writes": rows[0]["writes"], "reads": rows[0]["reads"]}, "if": rows[1:]}
+        return {"now": rows[0], "if": rows[1:]}
+
+    def tolerance(self):
+        lose = self.can_lose()
+        verdicts = ((self.writer != "up", "Writes have stopped: no writer runs.", True),
+                    (not lose["now"]["writes"], "Writes have stopped: too few nodes for a write quorum.", True),
+                    (lose["if"][1]["writes"], "Any two nodes or a whole zone can fail, and writes continue.", False),
+                    (lose["if"][0]["writes"], "One more node can fail, and writes continue.", False),
+                    (True, "If one more node fails, writes stop.", True))
+        text, bad = next((text, bad) for holds, text, bad in verdicts if holds)
+        names = ("any node", "any two nodes", "a zone", "a zone and a node")
+        return {"text": text, "bad": bad,
+                "losses": [{"name": name, **{key: "continue" if row[key] else "stop" for key in ("writes", "reads")}}
+                           for name, row in zip(names, lose["if"])]}
 
     # Time.
 
@@ -228,7 +240,8 @@ class SimulatedCluster:
         lose = self.can_lose()
         is_up = self.writer == "up"
         mode = "read-write" if is_up and lose["now"]["writes"] else "read-only"
-        return {"t": self.now, "fourth": {name: round(n) for name, n in self.fourth.items()}, "can_lose": lose,
+        return {"t": self.now, "fourth": {name: round(n) for name, n in self.fourth.items()},
+                "tolerance": self.tolerance(),
                 "repair": self.repair(), "repaired": self.repaired, "nodes": [self.node_state(n) for n in self.nodes],
                 "services": self.services(), "workload": {"running": self.progress(), "refusal": None},
                 "volume": {"name": self.options.volume, "epoch": self.epoch["epoch"], "vdl": self.lsn, "mode": mode,

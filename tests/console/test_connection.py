@@ -4,6 +4,7 @@ import time
 from harness import browser
 import page_case
 import simulated_cluster
+import stand_in
 
 HIDE = """(hidden => {
   Object.defineProperty(document, 'hidden', {configurable: true, get: () => hidden});
@@ -101,7 +102,7 @@ class Unknown(page_case.PageCase):
         self.open(edit=lambda name, data: forget(data) if name == "state" else data)
         self.page.expect("#epoch", "–")
         self.page.expect('[data-target="n1"]', "n1")
-        self.page.expect("#verdict", "Writes have stopped: no writer runs")
+        self.page.expect("#verdict", "–")
         for word in ("NaN", "null", "undefined", "Infinity", "Invalid"):
             self.assertNotIn(word, self.page.text("body"))
         self.page.press("2")
@@ -130,12 +131,25 @@ class Unknown(page_case.PageCase):
             if name != "state":
                 return data
             server = {"engine": "postgres", "writer": "idle", "writer_name": None, "mode": None}
-            return {**data, "volume": {**data["volume"], **server}}
+            tolerance = data["tolerance"] | {"text": "The server is paused. A connection wakes it."}
+            return {**data, "tolerance": tolerance, "volume": {**data["volume"], **server}}
 
         self.open(edit=paused)
         self.page.expect("#writer", "postgres, paused")
         self.page.expect("#verdict", "A connection wakes it")
         self.assertEqual(self.page.run("document.querySelectorAll('#writer.bad, #verdict.bad').length"), 0)
+
+    def test_offers_nothing_for_a_volume_that_is_gone(self):
+        def dropped(name, data):
+            return {**data, "volume": {**data["volume"], "gone": True}} if name == "state" else data
+
+        server = self.open(change=stand_in.make_eventful)
+        self.page.press("ArrowLeft")
+        self.page.expect("#kept", "Return")
+        server.edit = dropped
+        self.page.expect_hidden("#kept")
+        for button in ("#clone", "#go-back"):
+            self.page.expect(f"{button}:disabled", "here")
 
     def test_shows_where_pages_are_read_from(self):
         reads = "Pages read per second: 9 from memory, 0 from the cache file, 40 from the nodes (0.50 ms)."

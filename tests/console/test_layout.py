@@ -80,7 +80,7 @@ class Layout(page_case.PageCase):
 
     def test_fits_with_hidden_branches_and_a_repair(self):
         def backtrack_often(cluster, commands):
-            for seconds in (55, 15, 12):
+            for seconds in (25, 45, 12):
                 cluster.advance(cluster.now + seconds * 1000)
                 commands.run(["backtrack", "main", "--to", str(cluster.second_at(cluster.now - 4000)["lsn"])], False)
             commands.run(["slow", "n2"], dry_run=False)
@@ -89,7 +89,8 @@ class Layout(page_case.PageCase):
         self.open(change=backtrack_often, edit=lambda name, data: data | repair if name == "state" else data)
         self.page.expect("#repair", "40 %")
         self.check_all_sizes()
-        self.assertGreater(self.page.run("document.getElementById('chart').labels.filter(l => /, kept/.test(l.text)).length"), 1)
+        labels = self.page.run("document.getElementById('chart').labels")
+        self.assertGreater(sum("seconds, kept" in label["text"] for label in labels), 1)
 
     def test_fits_with_replicas_a_backup_and_long_names(self):
         name = "a-volume-whose-name-is-as-long-as-any-that-hexad-would-accept"
@@ -147,12 +148,13 @@ class Layout(page_case.PageCase):
             if name != "state":
                 return data
             unknown = dict.fromkeys(("pid", "scl", "lag", "last_ack_us", "disk", "refill"))
-            return {**data, "can_lose": None, "repaired": None, "fourth": {},
+            tolerance = {"text": "Writes and reads have stopped: start the nodes.", "bad": True, "losses": []}
+            return {**data, "tolerance": tolerance, "repaired": None, "fourth": {},
                     "volume": {**dict.fromkeys(data["volume"]), "name": "main", "writer": "down"},
                     "nodes": [{**node, **unknown, "state": "down"} for node in data["nodes"]]}
 
         self.open(edit=down)
-        self.page.expect("#verdict", "Writes have stopped")
+        self.page.expect("#verdict", "Writes and reads have stopped")
         self.check_all_sizes()
 
     def test_fits_with_twelve_nodes_fifty_clones_and_twenty_volumes(self):

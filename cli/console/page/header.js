@@ -24,6 +24,7 @@ drawOn(['state', 'hello'], () => {
   byId('mode').hidden = !volume.mode || volume.mode === 'read-write';
   setText(byId('mode'), volume.mode ?? '');
   setClass(document.body, 'files', volume.files);
+  setClass(document.body, 'gone', volume.gone);
   const title = `${name} · Hexad`;
   if (document.title !== title) document.title = title;
 });

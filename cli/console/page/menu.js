@@ -2,7 +2,7 @@
 // be chosen before its cost is there. This is only a preview: act() asks before a command that does harm.
 import {LOOKS_ONLY, act, showCommand} from './commands.js';
 import {byId, make, setClass, setText} from './dom.js';
-import {bytes, commandText, targetName} from './format.js';
+import {bytes, commandText, serverName, targetName} from './format.js';
 import {actionsFor, actionsNamed, nodesOf} from './faults.js';
 import {model} from './model.js';
 import {run} from './server.js';
@@ -80,7 +80,9 @@ function describe(target) {
   if (target === 'compute' && model.state.volume.writer === 'idle') return 'paused until a client connects';
   if (target === 'compute') return 'orders commits and waits for the write quorum';
   const nodes = nodesOf(target);
-  if (target.startsWith('az:')) return nodes.map(node => node.id).join(', ');
+  const {zone, engine} = model.state.volume;
+  const writer = target === `az:${zone}` ? `, and ${serverName(engine) ?? 'the writer'}` : '';
+  if (target.startsWith('az:')) return `${nodes.map(node => node.id).join(', ')}${writer}`;
   const {az, address, pid, disk} = nodes[0] ?? {};
   return [`zone ${az}`, address, pid && `pid ${pid}`, disk && bytes(disk)].filter(Boolean).join(', ');
 }

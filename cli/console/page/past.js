@@ -90,6 +90,6 @@ drawOn(['hello', 'state', 'second', 'at', 'found', 'connection'], () => {
   showFound(then.found);
   setText(byId('advice'), advice(then, now));
   setClass(byId('advice'), 'bad', then.error);
-  byId('clone').disabled = !mayAct() || !isKnown(then.lsn);
-  byId('go-back').disabled = !mayAct() || !isPast || !isKnown(then.lsn);
+  byId('clone').disabled = !mayAct() || !isKnown(then.lsn) || Boolean(model.state?.volume.gone);
+  byId('go-back').disabled = byId('clone').disabled || !isPast;
 });

@@ -1,46 +1,24 @@
 // What can fail now without stopping writes or reads, and how far the copies are repaired.
 import {byId, make, setAttribute, setClass, setText} from './dom.js';
-import {count, isKnown} from './format.js';
+import {DASH, count, isKnown} from './format.js';
 import {isBehind, isUnhealthy} from './copies.js';
 import {model} from './model.js';
 import {drawOn} from './redraw.js';
 
-const lossName = ({nodes, azs}) =>
-  ({'1,0': 'any node', '2,0': 'any two nodes', '0,1': 'a zone', '1,1': 'a zone and a node'})[`${nodes},${azs}`]
-  ?? `${count(azs, 'zone')} and ${count(nodes, 'node')}`;
-
-// One sentence, and whether it is bad news.
-function verdict({volume, can_lose: lose, nodes}) {
-  if (volume.writer === 'starting' || volume.mode === 'opening') return ['The writer is starting.', false];
-  if (volume.writer === 'idle' && lose?.now.writes) return ['The server is paused. A connection wakes it.', false];
-  if (volume.writer !== 'up') return ['Writes have stopped: no writer runs.', true];
-  if (!lose) return ['Not known: the cluster does not answer.', true];
-  if (!lose.now.reads) return ['Writes and reads have stopped: start the nodes.', true];
-  if (!lose.now.writes) return ['Writes have stopped: too few nodes for a write quorum.', true];
-  if (volume.mode && volume.mode !== 'read-write') return [`Writes have stopped: the volume is ${volume.mode}.`, true];
-  const survives = (losingNodes, losingZones) =>
-    lose.if.some(loss => loss.nodes === losingNodes && loss.azs === losingZones && loss.writes);
-  if (survives(2, 0) && survives(0, 1)) return ['Any two nodes or a whole zone can fail, and writes continue.', false];
-  if (survives(2, 0)) return ['Any two nodes can fail, and writes continue.', false];
-  if (nodes.some(node => node.refill)) return ['Copies that came back are being repaired.', false];
-  if (survives(1, 0)) return ['One more node can fail, and writes continue.', false];
-  return ['If one more node fails, writes stop.', true];
-}
-
 function showTable(losses) {
-  const cell = goesOn => make('td', {class: goesOn ? '' : 'bad'}, goesOn ? 'continue' : 'stop');
+  const cell = outcome => make('td', {class: outcome === 'stop' ? 'bad' : ''}, outcome);
   const key = JSON.stringify(losses);
   const table = byId('losses');
   if (table.dataset.shown === key) return;
   table.dataset.shown = key;
   table.replaceChildren(...losses.map(loss =>
-    make('tr', {}, make('th', {scope: 'row'}, lossName(loss)), cell(loss.writes), cell(loss.reads))));
+    make('tr', {}, make('th', {scope: 'row'}, loss.name), cell(loss.writes), cell(loss.reads))));
 }
 
 const names = nodes => (nodes.length > 4 ? `${nodes.length} nodes` : nodes.map(node => node.id).join(', '));
 
-function repairText({nodes, repaired, repair}) {
-  if (isKnown(repair?.percent)) return '';
+function repairText({volume, nodes, repaired, repair}) {
+  if (volume.gone || isKnown(repair?.percent)) return '';
   const filling = nodes.filter(node => node.refill);
   const missing = nodes.filter(node => !node.refill && isBehind(node));
   if (filling.length) {
@@ -61,10 +39,9 @@ function repairText({nodes, repaired, repair}) {
 
 drawOn(['state'], () => {
   const {state} = model;
-  const [text, isBad] = verdict(state);
-  setText(byId('verdict'), text);
-  setClass(byId('verdict'), 'bad', isBad);
-  showTable(state.can_lose?.if ?? []);
+  setText(byId('verdict'), state.tolerance.text?.replace(/zone (?=\w[ .:])/g, 'zone\xa0') ?? DASH);
+  setClass(byId('verdict'), 'bad', state.tolerance.bad);
+  showTable(state.tolerance.losses);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
   setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s')]
       .filter(Boolean).join(' '));

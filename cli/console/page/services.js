@@ -5,9 +5,9 @@ import {serverName} from './format.js';
 import {mayAct, model, volumeNamed} from './model.js';
 import {drawOn} from './redraw.js';
 
-const KINDS = {server: 'Server', readers: 'Readers', replica: 'Replica', backup: 'Backup', mirror: 'Mirror',
-  replication: 'Replication'};
-const HEALTHY = ['up', 'streaming', 'running'];
+const KINDS = {server: 'Server', standby: 'Standby', readers: 'Readers', replica: 'Replica', backup: 'Backup',
+  mirror: 'Mirror', replication: 'Replication'};
+const HEALTHY = ['up', 'ready', 'streaming', 'running'];
 const list = byId('service-rows');
 
 const cloneEngine = () => volumeNamed(model.hello.volume)?.clone_engine;
@@ -20,7 +20,8 @@ function makeRow() {
 }
 
 function nameOf({kind, name}) {
-  return {server: serverName(name), readers: 'any replica', replica: name}[kind] ?? `of ${model.hello.volume}`;
+  const names = {server: serverName(name), standby: name, readers: 'any replica', replica: name};
+  return names[kind] ?? `of ${model.hello.volume}`;
 }
 
 function detailOf({kind, state, detail}) {

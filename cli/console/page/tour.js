@@ -13,7 +13,8 @@ const box = byId('tour');
 // The tour kills a node and then its zone, which together cost no quorum.
 const lastNode = () => model.hello.nodes.at(-1);
 const canKill = target => actionsFor(target).some(({name}) => name === 'Kill');
-const kill = target => ({name: `Kill ${targetName(target)}`, go: () => act(['kill', target]), works: () => canKill(target)});
+const kill = target =>
+  ({name: `Kill ${targetName(target)}`, go: () => act(['kill', target]), works: () => canKill(target)});
 const canStartWorkload = ({workload}) => !workload?.running && !workload?.refusal;
 
 const steps = [
@@ -32,7 +33,8 @@ const steps = [
    text: 'Two copies are gone then. This panel says what else may fail, before and after. Bring the nodes back and see '
      + 'how their peers repair them.',
    acts: () => [kill(`az:${lastNode().az}`),
-                {name: 'Start all', go: () => act(['up']), works: ({nodes}) => nodes.some(node => node.state !== 'up')}]},
+                {name: 'Start all', go: () => act(['up']),
+                 works: ({nodes}) => nodes.some(node => node.state !== 'up')}]},
   {part: 'time', title: 'Backtrack',
    text: 'Click the timeline to choose an earlier moment. A backtrack rewinds the volume to that moment. It '
      + 'copies nothing, and keeps the later commits as a branch that you can return to.',

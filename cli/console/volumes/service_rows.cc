@@ -10,6 +10,7 @@
 #include "cli/format.h"
 #include "cli/replicas/replica_text.h"
 #include "control/status/job_health.h"
+#include "control/status/placement.h"
 #include "launcher/server_files.h"
 
 namespace hexad::console {
@@ -47,11 +48,26 @@ ServiceRow ServerRow(const control::VolumePicture& volume) {
                               : NameOf(status.state),
                  .address = volume.server_address,
                  .problems = status.problems};
+  for (const auto& [name, problem] : status.standby_problems) std::erase(row.problems, problem);
   if (status.state == control::ServerState::kPaused) {
     row.detail = "a connection wakes it";
   } else if (status.endpoint && status.endpoint->clients) {
     row.detail = cli::Count(*status.endpoint->clients,
                             status.endpoint->pool ? "pooled connection" : "client");
+  }
+  return row;
+}
+
+ServiceRow StandbyRow(const control::Standby& standby, const control::ServerStatus& server) {
+  ServiceRow row{.kind = "standby",
+                 .name = standby.name,
+                 .state = standby.ready ? "ready" : "down",
+                 .detail = standby.zone.empty() ? "" : "zone " + standby.zone};
+  if (const auto known = server.standby_problems.find(standby.name);
+      known != server.standby_problems.end()) {
+    row.problems.push_back({known->second.why});
+  } else if (!standby.ready) {
+    row.problems.push_back({"it cannot take over"});
   }
   return row;
 }
@@ -90,10 +106,18 @@ nlohmann::ordered_json HotKeysOf(const control::VolumePicture& volume) {
 }
 
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
-                                   const control::JobsPicture& jobs,
-                                   const std::vector<process::Problem>& dynamodb_problems) {
+                                   const control::ClusterStatus& cluster) {
+  const control::JobsPicture& jobs = cluster.jobs;
+  const std::vector<process::Problem>& dynamodb_problems = cluster.dynamodb_problems;
+  const control::Placement placement = control::PlacementOf(volume, cluster);
   auto rows = nlohmann::ordered_json::array();
-  const auto add = [&rows](ServiceRow row) { rows.push_back(ServiceJson(std::move(row))); };
+  const auto add = [&](ServiceRow row) {
+    if (row.kind == "server" && !placement.zone.empty()) {
+      row.detail =
+          absl::StrCat("zone ", placement.zone, row.detail.empty() ? "" : ", ", row.detail);
+    }
+    rows.push_back(ServiceJson(std::move(row)));
+  };
   if (!volume.server.empty()) {
     add(ServerRow(volume));
   } else if (const auto& tables = volume.tables) {
@@ -108,6 +132,8 @@ nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
   } else if (!volume.sql.empty()) {
     add({.kind = "server", .name = "sql", .state = "up", .address = volume.sql});
   }
+  for (const control::Standby& standby : placement.standbys)
+    add(StandbyRow(standby, volume.server_status));
   if (!volume.reader_address.empty()) {
     add({.kind = "readers",
          .address = volume.reader_address,

@@ -9,11 +9,10 @@
 
 namespace hexad::console {
 
-// [{kind, name, state, bad, address, detail}]. `kind` is server, readers, replica, backup or mirror.
+// [{kind, name, state, bad, address, detail}]. `kind` is server, standby, readers, replica, backup or mirror.
 // There is always a row for the backup, whose state is "none" if the volume has no backup.
 nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
-                                   const control::JobsPicture& jobs,
-                                   const std::vector<process::Problem>& dynamodb_problems = {});
+                                   const control::ClusterStatus& cluster);
 
 // The engine that a clone has inherited from its parent. Empty if the volume is not a clone or has no
 // server, and in a cluster on hosts.

@@ -101,7 +101,8 @@ TEST_F(RepairTextTest, ANodeWithANewDiskIsUpAndCountsForNothing) {
   const auto state = console::StateOf(WithHealth(cluster_), {}, "main", {});
   EXPECT_EQ(state["nodes"][5]["filling"], 41);
   EXPECT_EQ(state["repair"]["percent"], 41);
-  EXPECT_EQ(state["can_lose"]["up"], 5);
+  EXPECT_EQ(state["tolerance"]["losses"][0]["writes"], "continue") << "five copies count";
+  EXPECT_EQ(state["tolerance"]["losses"][1]["writes"], "stop") << "and not six";
 }
 
 TEST_F(RepairTextTest, AMoveCostsNothingUntilBothSetsCount) {

@@ -127,6 +127,7 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   const ServerStatus status = StatusOf(hosts).server_status;
   EXPECT_EQ(status.supervisors.at(1).phase, "unfit");
   EXPECT_EQ(status.problems.at(0).what, "h2 is not fit to run postgres on volume db");
+  EXPECT_EQ(status.standby_problems.at("h2"), status.problems.at(0));
 }
 
 TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {

@@ -42,8 +42,10 @@ TEST(ServiceRowsTest, TheServerAndEachReplicaHaveARowWithTheirAddress) {
 }
 
 TEST(ServiceRowsTest, ABackupThatCannotBeListedIsNotReportedAsMissing) {
-  EXPECT_EQ(ServiceRows({}, {}).back()["state"], "none");
-  EXPECT_EQ(ServiceRows({}, {.error = "no quorum"}).back()["state"], "unknown");
+  control::ClusterStatus cluster;
+  EXPECT_EQ(ServiceRows({}, cluster).back()["state"], "none");
+  cluster.jobs.error = "no quorum";
+  EXPECT_EQ(ServiceRows({}, cluster).back()["state"], "unknown");
 }
 
 TEST(WorkloadLoginTest, NeedsALocalServerThatSpeaksPostgresProtocol) {
