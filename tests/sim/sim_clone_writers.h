@@ -44,6 +44,8 @@ class SimCloneWriters {
   // Opens a clone for writing until the next call or Quiesce. The returned count of acknowledged
   // MTRs is kept current.
   const uint64_t& WriteTo(const LiveClone& clone);
+  // What the writer that WriteTo started is doing.
+  std::string Describe(const LiveClone& clone) { return On(0, clone).Describe(); }
   // Opens a clone, writes for a moment, and leaves it closed.
   void WriteBriefly(const LiveClone& clone);
 

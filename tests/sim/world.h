@@ -169,6 +169,7 @@ class World {
   std::string Hoard(NodeIndex node) const;
   void Fail(FailureClass failure, std::string message);
   std::string Picture() const;
+  std::string DescribeClone(const LiveClone& clone);
   static std::string Describe(const Event& event);  // "": nothing that people follow
 
   const SimOptions options_;

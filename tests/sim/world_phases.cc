@@ -249,7 +249,7 @@ void World::CheckClone(const LiveClone& clone) {
     Fail(FailureClass::kConvergence,
          absl::StrCat("a clone of ", clone.forked_at.value(), " (timeline ",
                       absl::Hex(clone.named.timeline.value()), ") ", what, " ", count, " in ",
-                      kConvergenceBound.millis(), " ms; ", Picture()));
+                      kConvergenceBound.millis(), " ms; ", DescribeClone(clone), "; ", Picture()));
   };
   const uint64_t& comparisons = file_comparisons_[clone.named.timeline];
   const uint64_t before = comparisons;

@@ -30,6 +30,21 @@ std::string World::Picture() const {
   return text;
 }
 
+// Its last writer, and each copy of it.
+std::string World::DescribeClone(const LiveClone& clone) {
+  std::string text =
+      cloner_->writers() == nullptr ? "no writer" : cloner_->writers()->Describe(clone);
+  for (NodeIndex n = 0; n < options_.nodes; ++n) {
+    if (core(n) == nullptr) continue;
+    for (const auto& segment : core(n)->Describe(fabric_->node(n).process().now())) {
+      if (segment.timeline != clone.named.timeline) continue;
+      absl::StrAppend(&text, ", n", n + 1, " PG ", segment.pg.value(), " e", segment.begun.number,
+                      "/", segment.promised.number, " ", segment.scl.value());
+    }
+  }
+  return text;
+}
+
 std::string World::Describe(const Event& event) {
   if (const auto* found = std::get_if<RollbackFound>(&event)) {
     return absl::StrCat("n", found->node + 1, " is quarantined ",
