@@ -18,6 +18,20 @@ namespace {
 // A segment that lacks nothing it knows of asks this much less often.
 constexpr int64_t kQuietFactor = 5;
 
+// A branch waits for so many asks about the head that bring nothing.
+constexpr uint32_t kMaxBranchWaits = 16;
+
+// The head's SCL stays below the VDL for ever if the last commit went to another PG. So a branch
+// that has waited for long enough gets every second ask.
+const quorum::Branch* BranchToAskFor(SegmentTimeline& timeline) {
+  if (const quorum::Branch* branch = timeline.log.BranchToFill()) return branch;
+  const quorum::Branch* waiting = timeline.log.BranchToFill(/*trust_scl=*/true);
+  timeline.branch_waits = waiting == nullptr ? 0 : timeline.branch_waits + 1;
+  if (timeline.branch_waits <= kMaxBranchWaits) return nullptr;
+  timeline.branch_waits = kMaxBranchWaits - 1;
+  return waiting;
+}
+
 }  // namespace
 
 void SegmentGossip::Ask(TimelineId id, SegmentTimeline& timeline, const NodeId& peer,
@@ -30,7 +44,7 @@ void SegmentGossip::Ask(TimelineId id, SegmentTimeline& timeline, const NodeId& 
   ask.history = timeline.log.history_checksum();
   if (ask.to.membership_epoch > MembershipEpoch(1)) ask.membership = timelines_.config().membership;
   // A branch that is not whole holds the coalescer up: it comes first.
-  if (const quorum::Branch* branch = timeline.log.BranchToFill()) {
+  if (const quorum::Branch* branch = BranchToAskFor(timeline)) {
     SOMETIMES(gossip_about_a_branch);
     ask.branch = branch->left_by;
     ask.scl = timeline.log.SclOn(PgPath::Of(*branch));
@@ -58,6 +72,7 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
     behind = behind || (!confirmed && log.vdl_heard() > log.scl());
     const bool moving = log.scl() != timeline.scl_at_last_gossip;
     timeline.scl_at_last_gossip = log.scl();
+    if (moving) timeline.branch_waits = 0;
     timeline.gossip_due = now + every * (behind && !moving ? 1 : kQuietFactor);
     if (confirmed) {
       const auto& peers = timeline.differing_peers;
@@ -186,6 +201,9 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   then.timeline = answered.timeline;
   then.peer = answered.peer;
   then.more = fill.more || cut_short;
+  if (then.more && fill.branch.has_value() && timeline.branch_waits > 0) {
+    timeline.branch_waits = kMaxBranchWaits;  // the next ask is for the rest
+  }
   if (room.unblocks) then.rest = GossipRest::kWithRoomForTheChain;
   const bool took_one = room.first_at_any_rate && boxcars.size() == 1;
   if (cut_short && (took_one || is_deferred)) then.rest = GossipRest::kAtOnce;
@@ -221,7 +239,8 @@ void SegmentGossip::HearPeer(const NodeId& peer, const quorum::GossipFill& fill,
 SegmentGossip::Room SegmentGossip::RoomAskedBy(const quorum::GossipFill& fill,
                                                const PgPath& history,
                                                const SegmentTimeline& timeline) {
-  const quorum::Branch* lacking = timeline.log.BranchToFill();
+  const bool branch_waited = fill.branch.has_value() && timeline.branch_waits > 0;
+  const quorum::Branch* lacking = timeline.log.BranchToFill(/*trust_scl=*/branch_waited);
   Room room;
   room.unblocks = lacking == nullptr ? !fill.branch.has_value() : fill.branch == lacking->left_by;
   if (!room.unblocks) return room;

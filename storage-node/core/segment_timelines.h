@@ -57,6 +57,7 @@ struct SegmentTimeline {
   EpochId in_use;                           // the last begun one whose writer was heard of
   std::map<NodeId, Lsn> peer_scl;           // along the begun path, as gossip told
   Lsn scl_at_last_gossip;
+  uint32_t branch_waits = 0;  // asks that put the head before a branch, since the SCL last moved
   Instant gossip_due;
   std::optional<uint64_t> confirmed_digest;  // the last GossipDigest that a peer's summary matched
   std::set<NodeId> differing_peers;          // by their summaries, until they respond to gossip

@@ -145,7 +145,7 @@ Lsn TimelineLog::BaseOn(const PgPath& path) const {
   return base;
 }
 
-const Branch* TimelineLog::BranchToFill() const {
+const Branch* TimelineLog::BranchToFill(bool trust_scl) const {
   const Branch* lowest = nullptr;
   Lsn whole_to;
   const Lsn floor = FloorAt(Lsn::Max());
@@ -155,7 +155,7 @@ const Branch* TimelineLog::BranchToFill() const {
     lowest = &branch;
     whole_to = *scl;
   }
-  const bool head_lacks = has_gap() || begun_vdl_ > scl();
+  const bool head_lacks = has_gap() || (!trust_scl && begun_vdl_ > scl());
   return head_lacks && scl() <= whole_to ? nullptr : lowest;
 }
 

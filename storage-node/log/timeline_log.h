@@ -62,8 +62,9 @@ class TimelineLog {
   // One more than the highest page that any durable record named, coalesced or not.
   uint64_t pages_seen() const { return mark_.pages_seen; }
   // The branch to ask peers for next: what is lowest makes room in the hot log. nullptr: all are
-  // whole here, or the head lacks something lower.
-  const quorum::Branch* BranchToFill() const;
+  // whole here, or the head lacks something lower. Unless `trust_scl`, it is taken to lack log while
+  // its SCL is below the VDL.
+  const quorum::Branch* BranchToFill(bool trust_scl = false) const;
   // The newest epoch of the history such that everything before it is in the page store, and every
   // other history that is kept here shares all of that. The root if there is none.
   EpochId Settled() const;

@@ -157,6 +157,41 @@ TEST(Gossip, AsksAgainForABoxcarThatCameDuringACoalescing) {
   EXPECT_EQ(node.asks[0].ask.scl, Lsn(1));
 }
 
+// Found by the simulator: the head's SCL stays below the VDL, because its commits went to other PGs.
+TEST(Gossip, FillsABranchOfAnIdlePgPastTheHotLogsLimit) {
+  Gossiping node;
+  node.options.hot_log_limit_bytes = 1024;
+  ASSERT_TRUE(node.Start().ok());
+  node.Open();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 4, Lsn())));
+  std::map<Lsn, BytesRef> missing;  // by their predecessors
+  for (Lsn prev(4); prev < Lsn(64); prev = prev.Next()) {
+    missing[prev] = node.Box(Epoch(1), prev.Next(), 1, prev).bytes;
+  }
+  node.Ask(node.BeginOf(*node.First().TryBacktrack(node.First(), Epoch(2), {Lsn(4), Lsn(4)},
+                                                   Lsn(2001), {Lsn(64), Lsn(64)})));
+  node.Ask(node.Tell(Epoch(2), Lsn(2002)));
+  for (int period = 0; period < 20; ++period) {
+    node.Tick();
+    while (!node.asks.empty()) {
+      const AskPeer asked = node.asks.back();
+      node.asks.pop_back();
+      quorum::GossipFill fill;
+      fill.from = node.To(Epoch(2));
+      fill.branch = asked.ask.branch;
+      if (fill.branch.has_value()) {
+        auto next = missing.extract(asked.ask.scl);
+        ASSERT_FALSE(next.empty()) << "a boxcar was dropped";
+        fill.boxcars = {next.mapped()};
+        fill.more = !missing.empty();
+      }
+      node.Do(PeerAnswered{asked.peer, node.pg, node.timeline, std::move(fill)});
+      while (!node.coalesces.empty()) node.RunCoalesce();
+    }
+  }
+  EXPECT_EQ(missing.size(), 0U);
+}
+
 // An epoch without a record may be half-begun: it does not spread.
 TEST(Gossip, DoesNotLearnAnEpochWithoutARecordOfIt) {
   Gossiping node;

@@ -193,6 +193,16 @@ TEST_F(Backtracked, WhatIsLowestIsAskedForFirst) {
   EXPECT_EQ(log.BranchesWholeTo(), Lsn(6));
 }
 
+// The head's last record here is LSN 4, and its later commits went to other PGs.
+TEST_F(Backtracked, AnIdleHeadDoesNotHideABranchThatLacksLog) {
+  TimelineLog log = With(second);
+  log.Load(Box(E(1), 1, 4, 0));
+  log.HearVdl(E(2), Lsn(2002));
+  EXPECT_EQ(log.BranchToFill(), nullptr) << "the head may lack log";
+  ASSERT_NE(log.BranchToFill(/*trust_scl=*/true), nullptr);
+  EXPECT_EQ(log.BranchToFill(/*trust_scl=*/true)->left_by, E(2));
+}
+
 TEST_F(Backtracked, WhatIsCoalescedMayBeLeftBehindButNotLost) {
   TimelineLog log = With(first, /*coalesced=*/Lsn(9), /*floor=*/Lsn(3));
   EXPECT_TRUE(log.CanAdopt(second));
