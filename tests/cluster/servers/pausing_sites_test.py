@@ -1,7 +1,6 @@
 """The cases of pausing_test for MySQL, and on hosts."""
 import os
 import pwd
-from typing import Any
 
 from harness import main, run
 from harness.engines import install_or_skip, programs
@@ -27,10 +26,9 @@ class Hosts(HostedTest, PausingTest):
 
     def test_mariadb(self) -> None:
         self.hexad("up")
-        served = self.serve("mariadb", "--", "--event-scheduler=ON")
-        self.check_mysql_family(served)
         if os.geteuid() == 0:
-            self.check_that_the_server_takes_its_files_from_nobody(served)
+            self.check_that_the_server_takes_its_files_from_nobody()
+        self.check_mysql_family(self.serve("mariadb", "--", "--event-scheduler=ON"))
 
     def test_expiry(self) -> None:
         self.hexad("up")
@@ -38,7 +36,7 @@ class Hosts(HostedTest, PausingTest):
         self.spawn(HOSTS[0], "hexad", "writer", "runner", "--name", HOSTS[0], "--state-dir", self.scratch / "runner")
         self.check_that_a_branch_expires_despite_its_objection()
 
-    def check_that_the_server_takes_its_files_from_nobody(self, served: Any) -> None:
+    def check_that_the_server_takes_its_files_from_nobody(self) -> None:
         """Release 0.3.0 ran it as nobody if its package had created no user."""
         def on_volume(*words: str) -> str:
             self.hexad("mariadb", "--stop")
@@ -48,8 +46,7 @@ class Hosts(HostedTest, PausingTest):
                        "--", *words)
 
         on_volume("chown", "-hR", "nobody:nogroup", "mariadb/data")
-        self.hexad("mariadb")
-        ask(served, "CREATE TABLE d.t (n int)")
+        ask(self.json("mariadb"), "CREATE TABLE mysql.written (n int)")
         own = "mysql" if "mysql" in {user.pw_name for user in pwd.getpwall()} else "hexad-server"
         self.assertEqual(set(on_volume("find", "mariadb/data", "-printf", "%u\\n").split()), {own})
 
