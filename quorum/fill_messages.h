@@ -1,6 +1,7 @@
 // What a joining disk asks of a PG's members, and what they give (docs/internals/repair.md, "Filling").
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -82,12 +83,17 @@ struct TimelineSurvey {
   Lsn newest;  // the last record of its hot log, on whichever history
   bool dropped = false;
   bool damaged = false;
-
-  // The log that a clone inherits from this timeline has a record that cannot be read here.
-  bool HasLostLogOf(const Inherited& clone) const {
-    return damaged && clone.history.SclFrom(begun, scl) < clone.end.tail;
-  }
 };
+
+// Whether all these surveys of a timeline lack the same damaged record, which a clone inherits. The
+// clone is given up for that, so in doubt this is false: the SCL says nothing about a hidden branch,
+// and copies that end at different records may complete each other.
+inline bool HaveLostLogOf(const Inherited& clone, const std::vector<const TimelineSurvey*>& all) {
+  return !all.empty() && std::ranges::all_of(all, [&](const TimelineSurvey* one) {
+    return one->damaged && one->scl == all.front()->scl &&
+           one->scl < clone.history.SclFrom(one->begun, clone.end.tail);
+  });
+}
 
 struct FilledVersion {
   PageNo page;

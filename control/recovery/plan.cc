@@ -148,16 +148,14 @@ bool LacksDurableLog(const PlannedVolume& volume, const std::vector<PgCopies>& p
 bool InheritsLostLog(const PgRemains& pg, const Copy& clone) {
   return std::ranges::any_of(
       quorum::InheritedBy(clone.held->begun), [&](const quorum::Inherited& from) {
-        bool is_lost = false;
+        std::vector<const quorum::TimelineSurvey*> ancestors;
         for (const SurveyedNode* keeper : pg.keepers) {
           if (keeper == nullptr || !keeper->timelines.contains(clone.membership->pg)) continue;
           for (const quorum::TimelineSurvey& held : keeper->timelines.at(clone.membership->pg)) {
-            if (held.timeline != from.timeline()) continue;
-            if (!held.HasLostLogOf(from)) return false;
-            is_lost = true;
+            if (held.timeline == from.timeline()) ancestors.push_back(&held);
           }
         }
-        return is_lost;
+        return quorum::HaveLostLogOf(from, ancestors);
       });
 }
 

@@ -60,9 +60,10 @@ bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
     // A PG that the clone grew by itself holds nothing of its ancestors.
     if (ancestor == all.end()) return from.end.tail.IsNone();
     // After a lost quorum nothing repairs that log, and its ancestor could not be copied either.
-    const auto has_lost = [&](const Holder& holder) { return holder.told.HasLostLogOf(from); };
-    if (!rules.tellers.has_value() && std::ranges::all_of(ancestor->second.holders, has_lost))
-      return false;
+    std::vector<const quorum::TimelineSurvey*> surveys;
+    surveys.reserve(ancestor->second.holders.size());
+    for (const Holder& holder : ancestor->second.holders) surveys.push_back(&holder.told);
+    if (!rules.tellers.has_value() && quorum::HaveLostLogOf(from, surveys)) return false;
     if (!clone.minority) return true;
     if (!IsRetainedAnyway(from, ancestor->second)) return false;
     const SegmentTimeline* own = here.Find(from.timeline());

@@ -191,9 +191,7 @@ absl::Status CopyRebuild::CheckSources(const SegmentTimelines& here) const {
 
 absl::Status CopyRebuild::Prepare(FillSite& site) {
   SegmentTimelines& here = site.timelines();
-  // After a lost quorum, the plan has cut the volume before any log that no survivor can read.
-  const bool accepts_damage = !was_stored_ && site.record().fill_from != 0;
-  if (auto status = CheckSources(here); !status.ok() && !accepts_damage) return status;
+  if (auto status = CheckSources(here); !status.ok()) return status;
   if (auto status = PinAncestors(site, wanted_.path); !status.ok()) return status;
   RefreshClones(here);
   auto plan = PlanSnapshot(wanted_, survey_, here, attempt_);

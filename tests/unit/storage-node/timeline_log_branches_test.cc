@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "quorum/base/prng.h"
+#include "quorum/fill_messages.h"
 #include "storage-node/log/timeline_log.h"
 #include "storage-node/log/undone_log.h"
 
@@ -201,6 +202,29 @@ TEST_F(Backtracked, AnIdleHeadDoesNotHideABranchThatLacksLog) {
   EXPECT_EQ(log.BranchToFill(), nullptr) << "the head may lack log";
   ASSERT_NE(log.BranchToFill(/*trust_scl=*/true), nullptr);
   EXPECT_EQ(log.BranchToFill(/*trust_scl=*/true)->left_by, E(2));
+}
+
+TEST_F(Backtracked, ACloneIsGivenUpOnlyIfItsLogIsLostForCertain) {
+  const auto damaged_after = [&](const PgPath& head, uint64_t scl) {
+    quorum::TimelineSurvey survey;
+    survey.begun = head;
+    survey.scl = Lsn(scl);
+    survey.damaged = true;
+    return survey;
+  };
+  const quorum::Inherited clone{left, {Lsn(8), Lsn(8)}};
+  const auto is_lost = [&](const quorum::TimelineSurvey& one, const quorum::TimelineSurvey& other) {
+    return quorum::HaveLostLogOf(clone, {&one, &other});
+  };
+  EXPECT_TRUE(is_lost(damaged_after(first, 6), damaged_after(first, 6)));
+  EXPECT_TRUE(is_lost(damaged_after(second, 3), damaged_after(second, 3)));
+  EXPECT_FALSE(is_lost(damaged_after(first, 8), damaged_after(first, 8))) << "after the fork";
+  EXPECT_FALSE(is_lost(damaged_after(first, 5), damaged_after(first, 6))) << "different records";
+  EXPECT_FALSE(is_lost(damaged_after(second, 2001), damaged_after(second, 2001)))
+      << "written after a backtrack to before the fork";
+  quorum::TimelineSurvey lagging = damaged_after(first, 6);
+  lagging.damaged = false;
+  EXPECT_FALSE(is_lost(damaged_after(first, 6), lagging));
 }
 
 TEST_F(Backtracked, WhatIsCoalescedMayBeLeftBehindButNotLost) {
