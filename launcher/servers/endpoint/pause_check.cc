@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <memory>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "control/admin_client.h"
+#include "control/cluster.h"
 #include "control/jobs/job_registers.h"
 #include "launcher/servers/endpoint/mysql_pause_check.h"
+#include "launcher/servers/guard_checks.h"
 #include "process/log_line.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
@@ -137,7 +141,9 @@ absl::StatusOr<bool> IsDueToExpire(const control::Connections& cluster, const Id
   ASSIGN_OR_RETURN(const auto volumes, engine->List());
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
+  const control::Cluster asked(cluster, std::make_shared<control::AdminClient>(cluster), {});
   BranchExpiry::Facts facts;
+  facts.readers = GuardStateOf(VolumeReaders::Find(asked, server.dir).CheckNone(branch));
   for (const control::JobStatus& job : jobs) facts.has_job |= job.id.volume == branch.name;
   for (const compute::VolumeEntry& volume : volumes)
     facts.has_child |= volume.policy.IsCloneOf(branch.name, branch.policy);

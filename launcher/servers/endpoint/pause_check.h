@@ -15,12 +15,15 @@
 
 namespace hexad::launcher {
 
+class ClusterDir;
+
 struct IdleServer {
   std::string engine;
   std::string volume;
   pid_t pid = 0;             // of its main process, on this machine
   Duration unused_for = {};  // EndpointState::unused_for
   bool is_on_host = false;
+  const ClusterDir* dir = nullptr;  // of a local cluster
   // It has its parent's addresses, and must still expire. So only their open connections count.
   bool is_clone = false;
   std::vector<PrimaryAccess> logins = {};  // at least one; tried until the server accepts one

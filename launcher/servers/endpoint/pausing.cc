@@ -40,8 +40,11 @@ absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
 
 absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& server, pid_t pid,
                                       Duration unused_for) {
-  IdleServer idle{
-      .engine = server.spec.engine, .volume = server.volume, .pid = pid, .unused_for = unused_for};
+  IdleServer idle{.engine = server.spec.engine,
+                  .volume = server.volume,
+                  .pid = pid,
+                  .unused_for = unused_for,
+                  .dir = &dir};
   const std::string recipe_dir = dir.server_folder(server.volume) + "/recipe";
   std::string timeline;
   std::ifstream(recipe_dir + "/lineage") >> timeline >> std::boolalpha >> idle.is_clone;
