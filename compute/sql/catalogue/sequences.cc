@@ -83,8 +83,9 @@ void NextId(sqlite3_context* context, int, sqlite3_value** values) {
   }
   const int64_t id = Given::InThisProcess().Next(database + "/" + sequence->made, sequence->last);
   if (const int64_t largest = sqlite3_value_int64(values[1]); id > largest) {
-    return GiveError(context, absl::StrCat("nextval: reached maximum value of the sequence of \"",
-                                           table, "\" (", largest, ")"));
+    return GiveError(
+        context, absl::StrCat("nextval: reached maximum value of the sequence of \"", table, "\" (",
+                              largest, "); copy the rows to a table with a BIGSERIAL"));
   }
   if (id > sequence->last) {
     sequence->last = id + kWrittenAhead - 1;
