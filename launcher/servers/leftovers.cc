@@ -10,7 +10,6 @@
 #include "compute/io/register_client.h"
 #include "compute/repair/catalog.h"
 #include "control/servers/init_scripts.h"
-#include "control/servers/retired_ports.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
@@ -140,10 +139,7 @@ class NameCleaner {
       launcher_.options().say("removing the server of an earlier volume " + name_);
     if (found.scripts)
       RETURN_IF_ERROR(control::RemoveInitScripts(launcher_.cluster(), name_, **scripts));
-    if (found.server) {
-      RETURN_IF_ERROR(control::RetirePorts(launcher_.cluster(), name_, *spec));
-      RETURN_IF_ERROR(ControlOf(launcher_, name_)->Remove({name_, *spec}));
-    }
+    if (found.server) RETURN_IF_ERROR(ControlOf(launcher_, name_)->Remove({name_, *spec}));
     return found.owner == VolumeId() && volume_ ? volume_->id() : found.owner;
   }
 

@@ -260,12 +260,13 @@ absl::StatusOr<int> LocalControl::AwaitReplicas(const SavedServer& server) {
   return launcher::AwaitReplicas(launcher_, volume_);
 }
 
-absl::Status LocalControl::Remove(const SavedServer& /*leftover*/) {
+absl::Status LocalControl::Remove(const SavedServer& leftover) {
   ASSIGN_OR_RETURN(const PendingStop stop, BeginLastStop(launcher_, volume_));
   // A clean shutdown would wait for a quorum that is gone. If the signal fails, AwaitStop escalates.
   for (const Mount& mount : stop.mounts) Signal(mount.process, SIGKILL).IgnoreError();
   RETURN_IF_ERROR(AwaitStop(launcher_, stop));
   const ClusterDir& dir = launcher_.dir();
+  RETURN_IF_ERROR(control::RetirePorts(launcher_.cluster(), volume_, leftover.spec));
   RETURN_IF_ERROR(control::ServerRegister(launcher_.cluster(), volume_).Remove());
   RETURN_IF_ERROR(SecretStore(dir.secrets_folder(), volume_).Remove());
   RETURN_IF_ERROR(RemoveFilesOfVolume(dir, volume_));

@@ -117,9 +117,17 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
 absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request) {
   RETURN_IF_ERROR(PrepareName(launcher, request.volume, AwaitsItsClone).status());
   const auto site = ControlOf(launcher, request.volume);
-  ASSIGN_OR_RETURN(const ObservedServer seen, Serve(ContextOf(launcher, *site), request));
-  if (launcher.record().on_hosts()) return DescribeServerOnHosts(launcher, seen);
-  return DescribeLocalServer(launcher.dir(), {request.volume, seen.view.spec});
+  RunningServer running;
+  // It writes a clone's password files, which must not wait for the replicas.
+  const auto describe = [&](const ObservedServer& seen) -> absl::Status {
+    ASSIGN_OR_RETURN(running,
+                     launcher.record().on_hosts()
+                         ? DescribeServerOnHosts(launcher, seen)
+                         : DescribeLocalServer(launcher.dir(), {request.volume, seen.view.spec}));
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(Serve(ContextOf(launcher, *site), request, describe).status());
+  return running;
 }
 
 absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume) {

@@ -36,7 +36,10 @@ bool BlamesSettings(const absl::Status& start, const servers::ServerView& view) 
 absl::Status RestoreSettings(const CommandContext& context, const ServerChange& change,
                              const process::Problem& error) {
   ASSIGN_OR_RETURN(const SavedServer current, context.site.Read());
-  if (current.spec != change.after.spec) return absl::OkStatus();  // a later command has decided
+  if (current.spec != change.after.spec) {
+    context.say("another command has changed the settings since, so they are not restored");
+    return absl::OkStatus();
+  }
   SavedServer restored{.volume = current.volume, .spec = change.before, .error = error};
   restored.spec.generation = current.spec.generation;
   if (restored.spec.engine.empty()) restored.spec.engine = current.spec.engine;
@@ -117,7 +120,7 @@ absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const S
     if (found.start && found.start->code != absl::StatusCode::kOk)
       return process::Failed(found.start->code, found.start->problem);
     if (found.start) std::ranges::for_each(seen.news, context.say);
-    if (!found.start && waited - told >= kProgressInterval) {
+    if (!found.start && !ServesSpec(seen.view) && waited - told >= kProgressInterval) {
       told = waited;
       context.say(absl::StrCat("waiting for ", subject,
                                " to restart, initialize its data or finish crash recovery; it is ",
@@ -131,11 +134,13 @@ absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const S
                         has_started);
 }
 
-absl::StatusOr<ObservedServer> Serve(const CommandContext& context, const ServerRequest& request) {
+absl::StatusOr<ObservedServer> Serve(const CommandContext& context, const ServerRequest& request,
+                                     const StartHandler& on_start) {
   ASSIGN_OR_RETURN(const ServerChange change, RequestServer(context, request));
   servers::ServerView view;
   auto server = AwaitStart(context, change.after, &view);
   if (server.ok()) {
+    if (on_start) RETURN_IF_ERROR(on_start(*server));
     // A replica that fails is no reason to restore the settings. It is retried until it is removed.
     RETURN_IF_ERROR(context.site.AwaitReplicas(change.after).status());
   } else if (change.has_new_settings && BlamesSettings(server.status(), view)) {

@@ -47,9 +47,11 @@ absl::StatusOr<ObservedServer> AwaitCondition(const CommandContext& context,
 absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const SavedServer& server,
                                           servers::ServerView* last_view = nullptr);
 
-// RequestServer and AwaitStart, and then it waits for the replicas. If new settings keep the server
-// from starting, it restores the previous ones.
-absl::StatusOr<ObservedServer> Serve(const CommandContext& context, const ServerRequest& request);
+// RequestServer, AwaitStart and `on_start`, and then it waits for the replicas. If new settings keep the
+// server from starting, it restores the previous ones.
+using StartHandler = std::function<absl::Status(const ObservedServer&)>;
+absl::StatusOr<ObservedServer> Serve(const CommandContext& context, const ServerRequest& request,
+                                     const StartHandler& on_start = {});
 
 // NOT_FOUND unless the volume has a server of that engine.
 absl::StatusOr<SavedServer> ReadServerOf(const CommandContext& context, const std::string& engine,

@@ -47,6 +47,7 @@ class ServerControl {
                                           ServerPlan& plan) = 0;
   // Stores a changed server as its next generation, and ensures that supervisors follow it. For a
   // stopped server, it returns once that has ended. If this process dies, they still follow.
+  // `server.error` is set only when a failed start is rolled back.
   virtual absl::Status Apply(SavedServer& server, bool is_changed) = 0;
   // For a wait. If another command has replaced `server`, this shows that spec or returns ABORTED.
   virtual absl::StatusOr<ObservedServer> Observe(const SavedServer& server) = 0;

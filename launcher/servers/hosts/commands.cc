@@ -60,10 +60,11 @@ absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
   const Deployment deployment = launcher.record().deployment;
   std::vector<std::pair<HostControl, SavedServer>> wanted;
   for (const HostedServer& hosted : deployment.servers) {
-    RETURN_IF_ERROR(PrepareName(launcher, hosted.volume, AwaitsItsClone).status());
+    RETURN_IF_ERROR(ForgetEarlierServer(launcher, hosted.volume).status());
     ASSIGN_OR_RETURN(const auto known, ReadSpecOrNone(launcher.cluster(), hosted.volume));
     const bool is_new = known.port == 0;
     if (!is_new && known.stopped) continue;
+    RETURN_IF_ERROR(PrepareName(launcher, hosted.volume, AwaitsItsClone).status());
     ServerRequest request{.engine = is_new ? hosted.engine : known.engine, .volume = hosted.volume};
     if (is_new) request.port = hosted.port;
     HostControl site(launcher, hosted.volume);

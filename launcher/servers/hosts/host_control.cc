@@ -8,6 +8,7 @@
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/servers/manager_report.h"
+#include "control/servers/retired_ports.h"
 #include "control/servers/server_wait.h"
 #include "control/status/server_picture.h"
 #include "control/upgrade.h"
@@ -145,8 +146,11 @@ absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string
 }
 
 absl::StatusOr<SavedServer> HostControl::Read() {
-  ASSIGN_OR_RETURN(ServerSpec spec, register_.Read());
-  return SavedServer{volume_, std::move(spec)};
+  auto spec = register_.Read();
+  // One slow read must not leave failed settings in place.
+  if (!spec.ok() && !absl::IsNotFound(spec.status())) spec = register_.ReadByBallot();
+  RETURN_IF_ERROR(spec.status());
+  return SavedServer{volume_, *std::move(spec)};
 }
 
 absl::StatusOr<ServerPlan> HostControl::Plan(const ServerRequest& request) {
@@ -286,6 +290,7 @@ absl::StatusOr<int> HostControl::AwaitReplicas(const SavedServer& server) {
 
 absl::Status HostControl::Remove(const SavedServer& leftover) {
   RETURN_IF_ERROR(RemoveClientFiles(launcher_.dir(), volume_));
+  RETURN_IF_ERROR(control::RetirePorts(launcher_.cluster(), volume_, leftover.spec));
   RETURN_IF_ERROR(register_.Remove(leftover.spec));
   return control::AwaitServerRemoved(launcher_.cluster(), volume_);
 }
