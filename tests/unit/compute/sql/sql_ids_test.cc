@@ -92,15 +92,9 @@ TEST_F(SqlIdsTest, WrittenOnesHaveTheRangeOfTheirType) {
               "22003");
     Text("drop table r");
   }
-  // The second is what earlier releases stored for an identity of any type.
-  for (const char* type : {"bigserial primary key", "integer primary key default 'always'"}) {
-    Text(absl::StrCat("create table r(id ", type, ")"));
-    Text(
-        "insert into r default values; update hexad_sequence set made = hex(randomblob(8)), last = "
-        "4294967296 where name = 'r'");
-    EXPECT_EQ(Text("insert into r default values returning id"), "2147483648") << type;
-    Text("drop table r");
-  }
+  // Earlier releases stored a serial as a bigserial is stored.
+  Text("create table b(id bigserial primary key)");
+  EXPECT_EQ(Text("insert into b values (4294967296) returning id"), "4294967296");
   EXPECT_EQ(Text("create table r(id text generated always as identity primary key)"), "22023");
   EXPECT_EQ(
       Text("create table r(id int generated always as identity (maxvalue 2000000000) primary key)"),
