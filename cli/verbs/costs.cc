@@ -62,7 +62,7 @@ std::string OutageText(const launcher::Costs& costs, const control::VolumeCost& 
     if (text.empty() || &cost == &worst) text = OutageText(cost);
   }
   if (server.empty() || other.empty() || server == other) return server.empty() ? other : server;
-  return absl::StrCat(server, "; on volumes without a server, ", other);
+  return absl::StrCat(server, "; on other volumes, ", other);
 }
 
 // What the clients of a volume see when the plan ends its writer.
@@ -174,7 +174,9 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
                              after)
               << ", "
               << QuorumAfter("read", cost.before.can_read, after.can_read, after.read_need, after)
-              << "\n  could lose then: " << CanLoseInWords(after) << "\n";
+              << "\n";
+    if (cost.failover_zone.empty())
+      std::cout << "  could lose then: " << CanLoseInWords(after) << "\n";
     if (after.lacks_votes && after.can_write) {
       std::cout << "  too few voters remain for its name and for repairs\n";
     }

@@ -25,7 +25,7 @@ struct Verdict {
 std::optional<Verdict> ServerOutage(const VolumePicture& volume, const VolumeSlack& slack,
                                     bool on_hosts) {
   const control::ServerStatus& server = volume.server_status;
-  if (server.stopped && server.state == control::ServerState::kDown)
+  if (slack.can_write && server.stopped && server.state == control::ServerState::kDown)
     return Verdict{"The server is stopped.", false};
   if (!slack.can_write && slack.leased) {
     return Verdict{"The database has stopped: too few nodes for a write quorum."};

@@ -103,7 +103,7 @@ TEST_F(ClientViewTest, AServerUnderALeaseStopsWithTheWriteQuorum) {
   EXPECT_EQ(DryRun({"n3"}), "the database stops: 3 of 6 remain");
   AddSqlVolume();
   EXPECT_EQ(DryRun({"n3"}),
-            "the database stops; on volumes without a server, writes stop, reads continue: 3 of 6 "
+            "the database stops; on other volumes, writes stop, reads continue: 3 of 6 "
             "remain");
   Kill({"n3"});
   EXPECT_THAT(Headline(), HasSubstr("The database has stopped"));
@@ -166,6 +166,8 @@ TEST_F(ClientViewTest, AMountThatWritesIsNoServerThatAcceptsClients) {
   server().state = control::ServerState::kDown;
   server().stopped = true;
   EXPECT_EQ(Headline(), "The server is stopped.");
+  Kill({"n1", "n2", "n3"});
+  EXPECT_THAT(Headline(), HasSubstr("too few nodes for a write quorum"));
 }
 
 TEST_F(ClientViewTest, AVolumeIsGoneOnlyIfEnoughNodesSaySo) {
