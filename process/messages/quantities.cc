@@ -46,7 +46,7 @@ std::string Micros(uint64_t micros) {
 
 std::string Seconds(double seconds) {
   if (seconds < 60) return OneDecimal(seconds, "s");
-  const auto whole = static_cast<long>(std::lround(seconds));
+  const auto whole = std::lround(seconds);
   return absl::StrCat(whole / 60, " min ", whole % 60, " s");
 }
 

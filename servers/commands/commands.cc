@@ -174,7 +174,7 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(
   std::optional<absl::StatusOr<v1::BacktrackAnswer>> answer;
   std::optional<Duration> stop_took;  // nothing: the server was not stopped
   Duration began = context.now();
-  const absl::Status held = context.site.Hold(server, [&](bool is_down) {
+  absl::Status held = context.site.Hold(server, [&](bool is_down) {
     if (is_down) stop_took = context.now() - began;
     const bool is_done = answer.emplace(backtrack()).ok();
     began = context.now();
