@@ -145,6 +145,9 @@ absl::StatusOr<bool> LocalControl::TryOptions(const ServerRequest& request, bool
                                               ServerPlan& plan) {
   const bool repeats = RepeatsOverriddenOption(launcher_.dir(), plan.current, request);
   if (!repeats && plan.next.spec.options == plan.current.spec.options) return true;
+  // A pause would take the volume's files away from the trial, which would then blame the options.
+  if (plan.current.spec.endpoint.pause_after_ms > 0)
+    RETURN_IF_ERROR(PreventPause(launcher_, volume_, awake_));
   const std::vector<std::string> repeated =
       repeats ? request.options.set : std::vector<std::string>();
   ASSIGN_OR_RETURN(const bool is_committed,

@@ -80,12 +80,16 @@ FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
   return FileLock(dir.server_folder(volume) + "/awake.lock");
 }
 
+absl::Status PreventPause(const LocalCluster& local, const std::string& volume, FileLock& awake) {
+  return process::WaitUntil(WaitForPauseOrWake(local, volume), [&] { return awake.TryShare(); });
+}
+
 absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake) {
   const ClusterDir& dir = local.dir();
   // A command and the endpoint may race.
   FileLock starting(dir.server_folder(volume) + "/wake.lock");
   const process::Wait wait = WaitForPauseOrWake(local, volume);
-  absl::Status done = process::WaitUntil(wait, [&] { return awake.TryShare(); });
+  absl::Status done = PreventPause(local, volume, awake);
   if (done.ok()) done = process::WaitUntil(wait, [&] { return starting.TryAcquire(); });
   if (!done.ok()) return done;
   done = EnsureSupervisors(local, volume);

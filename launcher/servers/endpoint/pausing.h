@@ -20,6 +20,9 @@ FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
 // A pause leaves this file for the recipe, which removes it and can skip checks (scripts/steps.sh).
 std::string ResumeFile(const ClusterDir& dir, const std::string& volume);
 
+// Waits for a pause in progress. No other begins while `awake` lives.
+absl::Status PreventPause(const LocalCluster& local, const std::string& volume, FileLock& awake);
+
 // Starts its supervisors unless they run, after any pause in progress. It cannot pause again while
 // `awake` lives.
 absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake);
