@@ -168,7 +168,7 @@ TEST_F(HealthTextTest, FullSpaceAllowsOnlyDeletionsAndNamesTheReserve) {
   EXPECT_THAT(Doctor(), Not(HasSubstr("--use-reserve")));
 }
 
-TEST_F(HealthTextTest, UncheckedServersAreAProblemOfWaitTheirOwn) {
+TEST_F(HealthTextTest, UncheckedServersAreAProblemOfTheirOwn) {
   cluster_.servers_error = "two voters respond";
   EXPECT_THAT(Doctor(), HasSubstr("database servers were not checked"));
   EXPECT_THAT(Doctor(), Not(HasSubstr("Repairs wait")));
