@@ -63,8 +63,8 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
     if (timeline.asking || timeline.dropping || now < timeline.gossip_due) continue;
     const TimelineLog& log = timeline.log;
     if (timeline.dropped && !log.is_damaged()) continue;
-    bool behind =
-        log.has_gap() || log.BranchesWholeTo() < Lsn::Max() || BUGGIFY(gossip_although_whole);
+    const bool lacks_branch = log.BranchesWholeTo() < Lsn::Max();
+    bool behind = log.has_gap() || lacks_branch || BUGGIFY(gossip_although_whole);
     for (const auto& [peer, scl] : timeline.peer_scl) behind = behind || scl > log.scl();
     const bool confirmed =
         !behind && !log.is_damaged() && timeline.confirmed_digest == GossipDigest(timelines_, log);
@@ -73,7 +73,8 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
     const bool moving = log.scl() != timeline.scl_at_last_gossip;
     timeline.scl_at_last_gossip = log.scl();
     if (moving) timeline.branch_waits = 0;
-    timeline.gossip_due = now + every * (behind && !moving ? 1 : kQuietFactor);
+    // The writer may still close a gap in the head, but it sends nothing of a branch.
+    timeline.gossip_due = now + every * (lacks_branch || (behind && !moving) ? 1 : kQuietFactor);
     if (confirmed) {
       const auto& peers = timeline.differing_peers;
       if (peers.empty()) continue;

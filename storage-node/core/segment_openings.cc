@@ -374,6 +374,8 @@ void SegmentOpenings::Done(AfterBegin& then, SegmentOutlet& out) {
   if (then.path.path.epoch() > timeline.log.begun().path.epoch()) {
     timeline.log.Adopt(then.path);
     timeline.peer_scl.clear();
+    // Nothing more is coalesced until gossip has completed what a backtrack left behind.
+    if (timeline.log.BranchesWholeTo() < Lsn::Max()) timeline.gossip_due = Instant();
   }
   if (then.manifest.has_value()) timeline.manifest = std::move(then.manifest);
   if (then.envelope.epoch < timeline.promised) {

@@ -192,6 +192,28 @@ TEST(Gossip, FillsABranchOfAnIdlePgPastTheHotLogsLimit) {
   EXPECT_EQ(missing.size(), 0U);
 }
 
+// Found by the simulator: under frequent backtracks, branches were left faster than they were filled.
+TEST(Gossip, AsksForABranchInEachPeriodWhileTheHeadGrows) {
+  Gossiping node;
+  ASSERT_TRUE(node.Start().ok());
+  node.Open();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 4, Lsn())));
+  node.Tick();  // it lacks nothing that it knows of: five periods to the next one
+  node.Ask(node.BeginOf(*node.First().TryBacktrack(node.First(), Epoch(2), {Lsn(4), Lsn(4)},
+                                                   Lsn(2001), {Lsn(64), Lsn(64)})));
+  Lsn tail(4);
+  for (Lsn next(2001); next < Lsn(2004); tail = std::exchange(next, next.Next())) {
+    for (const AskPeer& asked : std::exchange(node.asks, {})) {
+      node.Do(PeerAnswered{asked.peer, node.pg, node.timeline, std::nullopt});
+    }
+    node.Ask(node.Append(node.Box(Epoch(2), next, 1, tail)));
+    ASSERT_EQ(node.scl(), next);
+    node.Tick(node.options.gossip_every);
+    ASSERT_EQ(node.asks.size(), 1U) << "after LSN " << next.value();
+    EXPECT_EQ(node.asks[0].ask.branch, Epoch(2));
+  }
+}
+
 // An epoch without a record may be half-begun: it does not spread.
 TEST(Gossip, DoesNotLearnAnEpochWithoutARecordOfIt) {
   Gossiping node;
