@@ -85,7 +85,7 @@ struct OpenOptions {
   // With `read_only`: applies the log to cached pages, instead of polling for the VDL and dropping
   // the cache when it moves (docs/internals/replication.md). vdl() is the applied LSN, and PinReadPoint
   // asks nobody. OnDurable takes any LSN, and waits until it is applied: RETRY if it is not on the
-  // history. A wait for vdl().Next() ends at every move, also a backtrack. Needs cluster level 2.
+  // history. A wait for vdl().Next() ends at every move, also a backtrack.
   bool follow = false;
   AzId zone = {};  // its nodes serve the reads while they respond; default: the nearest zone
   // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/guides/caches.md). Off by default.
@@ -254,7 +254,7 @@ class Volume {
   virtual absl::Status SetRetention(const quorum::Retention& retention) = 0;
   // This writer expires no history for so long, whatever the retention is.
   virtual void PauseExpiry(Duration /*length*/) {}
-  // As SetRetention. REQUIRES: cluster level 2; `state` names no commit that is not durable.
+  // As SetRetention. REQUIRES: `state` names no commit that is not durable.
   virtual absl::Status SetReplication(const quorum::ReplicationState& /*state*/) {
     return absl::UnimplementedError("this volume has no replication state");
   }
@@ -276,7 +276,7 @@ class Volume {
     }
     std::move(done)(std::move(read));
   }
-  // In the order of `pages`. The segments compute them, and send no page. REQUIRES: cluster level 2.
+  // In the order of `pages`. The segments compute them, and send no page.
   virtual absl::StatusOr<std::vector<PageDigest>> ReadDigests(const std::vector<PageNo>& /*pages*/,
                                                               Lsn /*read_point*/) {
     return absl::UnimplementedError("this volume has no digests");
@@ -327,7 +327,7 @@ struct CreateOptions {
   uint32_t write = 4;
   uint32_t of = 6;
   quorum::Retention retention = {};
-  quorum::ReplicationState replication = {};  // any but the default needs cluster level 2
+  quorum::ReplicationState replication = {};
 };
 
 struct VolumeEntry {

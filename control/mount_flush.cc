@@ -58,7 +58,7 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
     return MountFlush{Lsn(flushed.vdl()), hung == mounts.end() ? "" : NoResponseFrom(*hung)};
   }
 
-  // Nodes forget their callers when they restart, and older mounts do not announce themselves.
+  // Nodes forget their callers when they restart.
   const ProcessState local = LocalMountState(cluster, volume);
   if (local == ProcessState::kPaused) {
     return process::Failed(
@@ -70,8 +70,8 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
   const auto responded = [](const MountReport& mount) { return mount.description.ok(); };
   if (local == ProcessState::kUp && std::ranges::none_of(mounts, responded)) {
     return MountFlush{.skipped = absl::StrCat("the mount of ", volume,
-                                              " runs, but no node knows its address: it is of an "
-                                              "older release, starting, or cut off")};
+                                              " runs, but no node knows its address: it is "
+                                              "starting, or cut off")};
   }
   const auto unknown = std::ranges::find_if(mounts, [&](const MountReport& mount) {
     // A candidate knows that its mount has exited.

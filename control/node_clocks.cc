@@ -33,10 +33,7 @@ std::vector<NodeProbe> ProbeNodes(const Connections& cluster, process::Millis ti
       });
   std::vector<NodeProbe> probes(stubs.size());
   for (size_t i = 0; i < probes.size(); ++i) {
-    // An older node sends no time.
-    if (descriptions[i].ok() && descriptions[i]->clock_us() > 0) {
-      probes[i].offset_us = descriptions[i]->clock_us() - received_us[i];
-    }
+    if (descriptions[i].ok()) probes[i].offset_us = descriptions[i]->clock_us() - received_us[i];
     probes[i].round_trip_us = received_us[i] - sent_us;
     probes[i].description = std::move(descriptions[i]);
   }

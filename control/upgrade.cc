@@ -25,10 +25,8 @@ NodeRelease ReleaseOfNode(const std::string& id, const absl::StatusOr<v1::NodeDe
   if (!said.ok()) return {id, absl::StrCat("gives no version (", said.status().message(), ")")};
   if (said->node() != id) return {id, "is not at its address: another node responds there"};
   if (said->cluster() != cluster.value()) return {id, "has not joined this cluster"};
-  return {.id = id,
-          .version = said->version(),
-          .level = std::max(said->level(), proto::kFirstLevel),
-          .max_level = std::max(said->max_level(), proto::kFirstLevel)};
+  return {
+      .id = id, .version = said->version(), .level = said->level(), .max_level = said->max_level()};
 }
 
 }  // namespace
@@ -96,31 +94,6 @@ absl::Status RaiseNewCluster(const Cluster& cluster) {
                                         ".  Later: ", process::Command({"upgrade", "--finish"})));
   }
   return absl::OkStatus();
-}
-
-absl::Status RequireLevel(const Cluster& cluster, uint32_t level, const std::string& what) {
-  const ClusterSpec& spec = cluster.spec();
-  const std::vector<bool> all(spec.topology.nodes.size(), true);
-  uint32_t highest = 0;
-  // One node's word is enough, so at first a hung one is not waited for long.
-  for (const process::Millis timeout : {process::Millis(500), 2 * kDescribeReleaseTimeout}) {
-    const auto said = cluster.client().DescribeNodes(all, /*with_segments=*/false, timeout);
-    for (size_t i = 0; i < said.size(); ++i) {
-      const std::string& id = spec.topology.nodes[i].id.value();
-      highest = std::max(highest, ReleaseOfNode(id, said[i], spec.id).level);
-    }
-    if (highest >= level) return absl::OkStatus();
-  }
-  if (highest == 0) {
-    return process::Failed(absl::StatusCode::kUnavailable,
-                           {absl::StrCat("no storage node of ", spec.source, " responds"), "", ""});
-  }
-  const bool is_directory = !spec.computes.empty();
-  return process::Refused(
-      {absl::StrCat(what, " needs cluster level ", level),
-       absl::StrCat(spec.source, " is at level ", highest,
-                    "; after raising it, you cannot go back to the previous release"),
-       process::Command({"upgrade", "--finish", "--dir", is_directory ? spec.source : "DIR"})});
 }
 
 }  // namespace hexad::control

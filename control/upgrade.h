@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "absl/status/status.h"
 #include "control/cluster.h"
@@ -23,8 +22,5 @@ absl::Status RaiseLevel(const Cluster& cluster, uint32_t level);
 // Takes a cluster that was formed just now to the level of its release. If its nodes run several
 // releases, or one stays unreachable, it says so and leaves the level.
 absl::Status RaiseNewCluster(const Cluster& cluster);
-
-// A refusal that names `hexad upgrade --finish`, if the cluster is below `level`.
-absl::Status RequireLevel(const Cluster& cluster, uint32_t level, const std::string& what);
 
 }  // namespace hexad::control

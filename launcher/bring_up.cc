@@ -136,25 +136,11 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   return done;
 }
 
-// Only a refusal: where the nodes cannot tell their level, each replica reports its own error.
-absl::Status CheckReplicaLevel(const Launcher& launcher) {
-  constexpr uint32_t kFollowerLevel = 2;
-  if (launcher.record().forming != Forming::kFormed ||
-      NodesIn(launcher, ProcessState::kUp).empty()) {
-    return absl::OkStatus();
-  }
-  absl::Status level = control::RequireLevel(launcher.cluster(), kFollowerLevel, "a replica");
-  return process::ExitCodeOf(level) == process::ExitCode::kRefused ? level : absl::OkStatus();
-}
-
 absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
   const ClusterRecord& before = launcher.record();
   if (!request.replicas || *request.replicas == std::ssize(before.replicas))
     return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto record, WithSqlReplicas(before, *request.replicas));
-  if (record.replicas.size() > before.replicas.size()) {
-    RETURN_IF_ERROR(CheckReplicaLevel(launcher));
-  }
   for (const std::string& mount : MountNames(launcher.dir())) {
     if (record.FindReplica(mount) == nullptr) continue;
     return process::WrongUsage(
@@ -178,11 +164,6 @@ absl::Status StartSqlReplicas(Launcher& launcher) {
     if (launcher.StateOf(replica.id) == ProcessState::kDown) down.push_back(replica.id);
   }
   if (launcher.record().replicas.empty() || NodesIn(launcher, ProcessState::kUp).empty()) {
-    return absl::OkStatus();
-  }
-  if (absl::Status level = down.empty() ? absl::OkStatus() : CheckReplicaLevel(launcher);
-      !level.ok()) {
-    launcher.Add(std::move(level));
     return absl::OkStatus();
   }
   return down.empty() ? absl::OkStatus() : launcher.StartEach(down);

@@ -131,6 +131,7 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
                                       TopologyFileOf(launcher.dir(), name),
                                       "--metrics",
                                       node->metrics,
+                                      "--raise-level",
                                       "--log-level",
                                       launcher.options().log_level};
   command.insert(command.end(),

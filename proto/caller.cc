@@ -77,7 +77,7 @@ Caller CallerFromWire(const v1::Caller& wire) {
           .id = wire.id(),
           .host = wire.host(),
           .version = wire.version(),
-          .max_level = std::max(wire.max_level(), kFirstLevel),
+          .max_level = wire.max_level(),
           .connected = wire.connected(),
           .idle_ms = wire.idle_ms()};
 }

@@ -6,8 +6,6 @@
 namespace hexad::proto {
 namespace {
 
-constexpr int64_t kWriterHeardMs = 3000;
-
 quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
   quorum::CopyReport copy;
   copy.timeline = TimelineId(wire.timeline());
@@ -77,24 +75,6 @@ absl::StatusOr<std::vector<quorum::CopyReport>> FromWire(const WireCopies& wire)
           absl::StrCat("the report of timeline ", absl::Hex(copy.timeline()), " is malformed"));
     }
     copies.push_back(CopyFromWire(copy));
-  }
-  return copies;
-}
-
-std::map<PgId, std::vector<quorum::CopyReport>> CopiesOfOlderNode(const v1::NodeDescription& node) {
-  std::map<PgId, std::vector<quorum::CopyReport>> copies;
-  for (const v1::SegmentDescription& segment : node.segments()) {
-    quorum::CopyReport& copy = copies[PgId(segment.pg())].emplace_back();
-    copy.timeline = TimelineId(segment.timeline());
-    if (!segment.ancestors().empty()) copy.parent = TimelineId(*segment.ancestors().rbegin());
-    copy.name = segment.name();
-    copy.begun = {segment.epoch_number(), segment.epoch_claimant()};
-    copy.log_end = Lsn(segment.scl());
-    copy.dropped = segment.dropped();
-    copy.hears_writer =
-        segment.writer_silent_ms() >= 0 && segment.writer_silent_ms() < kWriterHeardMs;
-    copy.keeps_up = copy.hears_writer && segment.highest_lsn() <= segment.scl();
-    copy.active = copy.hears_writer;
   }
   return copies;
 }

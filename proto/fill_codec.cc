@@ -15,8 +15,8 @@ struct QuestionEncoder {
 
   void operator()(const quorum::AskSurvey& in) const {
     v1::FillAsk::Survey* wire = out->mutable_survey();
-    wire->set_paged(in.after.has_value());
-    wire->set_after(in.after.value_or(TimelineId()).value());
+    wire->set_paged(true);
+    wire->set_after(in.after.value());
   }
   void operator()(const quorum::AskVersions& in) const {
     v1::FillAsk::Versions* wire = out->mutable_versions();
@@ -188,9 +188,9 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
         quorum::AskLog{*std::move(history), Lsn(in.after()), Lsn(in.up_to()), Lsn(in.coalesced())};
   } else if (wire.has_unread()) {
     ask.what = quorum::AskUnread{};
-  } else if (wire.survey().paged()) {
+  } else if (wire.has_survey()) {
     ask.what = quorum::AskSurvey{TimelineId(wire.survey().after())};
-  } else if (!wire.has_survey()) {
+  } else {
     return absl::InvalidArgumentError("a question of a kind that this version does not know");
   }
   return ask;

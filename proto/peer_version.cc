@@ -1,6 +1,6 @@
 #include "proto/peer_version.h"
 
-#include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -13,7 +13,6 @@ namespace hexad::proto {
 namespace {
 
 constexpr char kName[] = "hexad/";
-constexpr char kProtocolName[] = "protocol/";
 constexpr char kLevelsName[] = "levels/";
 
 using LevelRange = std::pair<uint32_t, uint32_t>;
@@ -24,7 +23,7 @@ LevelRange ParseLevels(absl::string_view text) {
       absl::StrSplit(text, absl::MaxSplits('-', 1));
   LevelRange range;
   const bool valid = absl::SimpleAtoi(ends.first, &range.first) &&
-                     absl::SimpleAtoi(ends.second, &range.second) && kFirstLevel <= range.first &&
+                     absl::SimpleAtoi(ends.second, &range.second) && range.first > 0 &&
                      range.first <= range.second;
   return valid ? range : LevelRange();
 }
@@ -33,36 +32,26 @@ LevelRange ParseLevels(absl::string_view text) {
 
 std::string UserAgent() {
   const Release own = ThisRelease();
-  return absl::StrCat(kName, own.version, " ", kProtocolName, kProtocol, " ", kLevelsName,
-                      own.min_level, "-", own.max_level);
+  return absl::StrCat(kName, own.version, " ", kLevelsName, own.min_level, "-", own.max_level);
 }
 
-// Words that are not ours (gRPC adds its own) say nothing. A number that is none counts as the
-// protocol 0, which nobody speaks.
-PeerRelease ParseUserAgent(const std::string& user_agent, Unnamed unnamed) {
-  PeerRelease peer{.protocol = 1};
-  std::optional<LevelRange> levels;
-  LevelRange implied =
-      unnamed == Unnamed::kTool ? LevelRange(kFirstLevel, UINT32_MAX) : LevelRange();
+// Words that are not ours (gRPC adds its own) say nothing.
+PeerRelease ParseUserAgent(const std::string& user_agent) {
+  PeerRelease peer;
   for (absl::string_view word : absl::StrSplit(user_agent, ' ')) {
     if (absl::ConsumePrefix(&word, kName)) {
-      peer.version = std::string(word);
+      peer = {.version = std::string(word), .min_level = 0, .max_level = 0};
     } else if (absl::ConsumePrefix(&word, kLevelsName)) {
-      levels = ParseLevels(word);
-    } else if (absl::ConsumePrefix(&word, kProtocolName)) {
-      if (!absl::SimpleAtoi(word, &peer.protocol)) peer.protocol = 0;
-      implied = peer.protocol == kProtocol ? LevelRange(kFirstLevel, kFirstLevel) : LevelRange();
+      std::tie(peer.min_level, peer.max_level) = ParseLevels(word);
     }
   }
-  peer.min_level = levels.value_or(implied).first;
-  peer.max_level = levels.value_or(implied).second;
   return peer;
 }
 
 absl::Status CheckPeer(const PeerRelease& peer, uint32_t level) {
   if (peer.min_level <= level && level <= peer.max_level) return absl::OkStatus();
-  const std::string speaks = peer.max_level == 0 ? absl::StrCat("protocol ", peer.protocol)
-                                                 : LevelsText(peer.min_level, peer.max_level);
+  const std::string speaks =
+      peer.max_level == 0 ? "no level" : LevelsText(peer.min_level, peer.max_level);
   return absl::FailedPreconditionError(absl::StrCat(
       "this node is Hexad ", ThisRelease().version, " at level ", level, ", the caller is Hexad ",
       peer.version, " (", speaks, "): they do not understand each other; ",

@@ -1,14 +1,7 @@
 // Which callers a node understands.
 //
-// Each call names its release in the user agent: "hexad/0.1.0 protocol/5 levels/1-1". A node refuses a
-// caller that cannot speak the cluster's level (release.h) before it reads anything else of the call.
-// Releases from before levels name, and check, only a protocol:
-//
-//   1  each branch of a history is told with all its steps; callers do not name their version
-//   2  a branch is told by what it does not share (quorum/log/path_codec.h)
-//   3  records may begin a page anew (RecordKind::kNewPage)
-//   4  payloads may be compressed, and boxcars may have the short form
-//   5  an image may be a record (VersionKind::kRecordImage), and GC floors pass forks: level 1
+// Each call names its release in the user agent: "hexad/0.4.0 levels/3-3". A node refuses a caller that
+// cannot speak the cluster's level (release.h) before it reads anything else of the call.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +11,21 @@
 
 namespace hexad::proto {
 
-inline constexpr int kProtocol = 5;
-
 // What this process calls itself.
 std::string UserAgent();
 
-// What a caller that names no version may be: a tool that is not ours, for calls that are the same in
-// every protocol; or a process of protocol 1, for those that carry histories.
-enum class Unnamed { kTool, kFirstProtocol };
-
+// The defaults describe a tool that is not ours, such as grpcurl. It may call at any level.
 struct PeerRelease {
-  std::string version = "0.1.0 or older";
-  int protocol = 0;
-  uint32_t min_level = 0;  // both are 0 if it speaks no level
-  uint32_t max_level = 0;
+  std::string version = "unknown";
+  uint32_t min_level = 1;  // both are 0 if it speaks no level
+  uint32_t max_level = UINT32_MAX;
 };
-PeerRelease ParseUserAgent(const std::string& user_agent, Unnamed unnamed);
+PeerRelease ParseUserAgent(const std::string& user_agent);
 
 // FAILED_PRECONDITION, naming both releases, for a caller that cannot speak the cluster's `level`.
 absl::Status CheckPeer(const PeerRelease& peer, uint32_t level);
 
-// "level 1" or "levels 1 and 2".
+// "level 3" or "levels 3 and 4".
 std::string LevelsText(uint32_t min_level, uint32_t max_level);
 
 }  // namespace hexad::proto

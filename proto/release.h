@@ -2,17 +2,15 @@
 //
 // A level stands for one wire protocol and one set of stored formats. A cluster runs at one level,
 // and every process writes at that level, whatever else it knows. A release speaks its own level and
-// at least the previous one.
+// that of the previous release.
 //
-// That guide lists what each level adds, and docs/reference/formats.md what it stores.
+// Every feature of this release works at its lowest level. One that needs a higher level names it
+// here, in a constant. docs/reference/formats.md says what each level stores.
 #pragma once
 
 #include <cstdint>
 
 namespace hexad::proto {
-
-// Also the level of programs and directories from before levels.
-inline constexpr uint32_t kFirstLevel = 1;
 
 struct Release {
   const char* version;

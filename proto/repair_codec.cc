@@ -112,8 +112,8 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   out->set_incarnation(report.incarnation.value());
   out->set_cluster(report.cluster.value());
   for (const quorum::RosterNode& node : report.roster) ToWire(node, out->add_roster());
-  out->set_can_repair(report.can_repair);
-  out->set_can_rebuild(report.can_rebuild);
+  out->set_can_repair(true);
+  out->set_can_rebuild(true);
   out->set_seat(report.seat.value());
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
@@ -204,8 +204,6 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     if (!roster.ok()) return roster.status();
     report.roster = *std::move(roster);
   }
-  report.can_repair = wire.can_repair();
-  report.can_rebuild = wire.can_rebuild();
   report.seat = NodeId(wire.seat());
   report.votes = !wire.abstains();
   auto voters = FromWire(wire.voters());
@@ -225,11 +223,6 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     auto segment = SegmentFromWire(pg);
     if (!segment.ok()) return segment.status();
     report.segments.push_back(*std::move(segment));
-  }
-  if (report.can_rebuild) return report;
-  auto copies = CopiesOfOlderNode(wire);
-  for (quorum::SegmentReport& segment : report.segments) {
-    segment.copies = std::move(copies[segment.membership.pg]);
   }
   return report;
 }

@@ -21,8 +21,7 @@ inline constexpr size_t kFillPartBytes = size_t{1} << 20;
 
 // "Which timelines do you hold, and how far?"
 struct AskSurvey {
-  // One part with the timelines that follow this id. Absent, as older programs ask: all of them.
-  std::optional<TimelineId> after = {};
+  TimelineId after = {};  // the answer is one part with the timelines that follow this id
 };
 
 // The versions at or below `coalesced` that one timeline has of some pages: by page, newest first.
@@ -36,7 +35,7 @@ struct AskVersions {
   Lsn up_to;                // of the first page only these: the others came with earlier parts
   std::vector<ForkPoint> forks = {};  // the asker's: refused by a member that does not keep them
   uint64_t generation = 0;            // of the earlier parts, if any: refused if it has changed
-  bool with_holes = false;            // holes stand in for unreadable versions; needs level 3
+  bool with_holes = false;            // holes stand in for unreadable versions
 };
 
 // Some pages at `at`, a record of the newest history. Refused if merged above `at` and `floor`.
@@ -58,7 +57,7 @@ struct AskLog {
   Lsn coalesced;
 };
 
-// "Which pages of your dropped timelines do none of your clones read?" Needs cluster level 3.
+// "Which pages of your dropped timelines do none of your clones read?"
 struct AskUnread {};
 using UnreadPages = std::map<TimelineId, PageSet>;
 inline constexpr size_t kMaxUnreadRanges = size_t{1} << 18;  // in one response

@@ -50,7 +50,7 @@ struct CreateTimeline {
   bool ignore_retention = false;     // only the GC floor limits the fork, not R
 };
 
-// What a poll of the first PG does for the writer lease (docs/internals/recovery.md). Older nodes ignore it.
+// What a poll of the first PG does for the writer lease (docs/internals/recovery.md).
 enum class LeaseAction : uint8_t {
   kNone = 0,
   kRenew = 1,   // from the writer of to.epoch
@@ -148,7 +148,7 @@ struct Install {
 };
 
 // A follower asks for the stored boxcars with a record in (after, up_to], on whichever history.
-// Answered by LogPart, with `news`. It needs cluster level 2. to.epoch: of the follower's history.
+// Answered by LogPart, with `news`. to.epoch: of the follower's history.
 struct ReadLog {
   Envelope to;
   uint64_t round = 0;  // given back
@@ -194,7 +194,7 @@ struct Polled {
   uint64_t round = 0;                // of the poll that this answers
   bool damaged = false;              // boxcars that were stored here are lost: scl says too little
   bool writer_left = false;          // the stream on which it last heard a writer has ended
-  // Only in response to a LeaseAction. The defaults, which older nodes imply, are always safe.
+  // Only in response to a LeaseAction. The defaults are always safe.
   uint32_t lease_idle_ms = 0;                   // it has echoed no renewal for at least this long
   EpochId lease_returned = EpochId();           // the newest epoch whose lease was returned here
   std::optional<ReadHold> hold = std::nullopt;  // the poll's, with the TTL granted; 0: refused
@@ -306,8 +306,7 @@ struct Refused {
   MembershipEpoch membership_epoch;
   std::string message;  // for people: what, and which LSNs, epochs, PG
   std::optional<Membership> membership = std::nullopt;  // with kStaleMembership: the segment's
-  // With kOutOfRange for a page: the read point is below the segment's GC floor. Nodes up to 0.2.0
-  // never set it.
+  // With kOutOfRange for a page: the read point is below the segment's GC floor.
   bool has_expired = false;
 };
 
@@ -329,9 +328,9 @@ struct ReadPage {
   // would serve what lies above it.
   bool sealed = false;
   bool takes_any_form = false;  // otherwise the answer is PageForm::kWhole
-  bool digest_only = false;     // the answer is PageForm::kDigest; needs cluster level 2
+  bool digest_only = false;     // the answer is PageForm::kDigest
   // With `sealed`: Path::EpochOf(read_point). A segment that has begun this epoch or a later one
-  // can serve the read point from its own history, so it needs no inventory. Older nodes ignore it.
+  // can serve the read point from its own history, so it needs no inventory.
   std::optional<EpochId> written_in = std::nullopt;
 };
 

@@ -64,11 +64,9 @@ struct DiskReport {
   Incarnation incarnation;
   ClusterId cluster;               // 0: fresh
   std::vector<RosterNode> roster;  // the founders, with the disks that they had then
-  bool can_repair = false;         // false: a program that knows no changes of membership
   bool votes = true;               // false: it was admitted to no seat, or knows that it lost it
   std::vector<Voter> voters;       // seats that another disk holds by now
   NodeId seat = {};                // that it votes for; empty: the one with its own id
-  bool can_rebuild = false;        // false: an older program, which does not know RebuildCopies
   bool quarantined = false;        // its directory went back in time: it serves and votes no more
   bool disk_full = false;
   std::optional<uint64_t> free_bytes;

@@ -49,6 +49,7 @@ struct Flags {
   std::string log_level = "info";
   std::string memory = "auto";
   bool direct_log = true;
+  bool raise_level = false;
   uint32_t nodes_on_disk = 1;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
   int scrub_period_seconds = hexad::storage_node::NodeHostOptions().scrub_period_seconds;
@@ -155,6 +156,9 @@ void Declare(CLI::App& app, Flags& flags) {
   app.add_flag("--direct-log,!--no-direct-log", flags.direct_log,
                "Write the log with direct I/O into preallocated blocks: one disk flush per commit "
                "instead of two on a journaling file system (default: on)");
+  app.add_flag("--raise-level", flags.raise_level,
+               "Raise the level of a directory that is too old for this release, instead of "
+               "refusing it. hexad up passes this");
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
@@ -185,6 +189,7 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.scrub_pages = flags.scrub_pages;
   options.scrub_period_seconds = flags.scrub_period_seconds;
   options.scrub_share = flags.scrub_share;
+  if (flags.raise_level) options.earlier_level = hexad::storage_node::EarlierLevel::kRaise;
   options.store.direct_log = flags.direct_log;
   options.store.cache_bytes = StoreMemory(flags);
   options.nodes_on_disk = flags.nodes_on_disk;

@@ -9,7 +9,6 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "control/upgrade.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
@@ -21,8 +20,6 @@
 
 namespace hexad::cli {
 namespace {
-
-constexpr uint32_t kBackupOptionsLevel = 3;
 
 absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
                                                      const BackupOptions& options) {
@@ -150,10 +147,6 @@ absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
   const auto before = backup::DescribeCredentials(spec.location);
   spec.location = archive.location;
   if (!cluster.is_local()) valid.Update(CheckHostsKnowSts(spec.location));
-  if (spec.NeedsLevel3()) {
-    valid.Update(control::RequireLevel(cluster.cluster(), kBackupOptionsLevel,
-                                       "--no-delete, --instance-role or --verify"));
-  }
   if (!valid.ok()) return valid;
   if (!keeps_series) spec.series = control::NewSeriesId(site->WallClock(), site->Random());
   return PlannedBackup{{.volume = options.volume, .timeline = timeline, .work = std::move(spec)},

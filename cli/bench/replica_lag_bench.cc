@@ -20,7 +20,6 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
-#include "control/upgrade.h"
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
@@ -33,7 +32,6 @@ using Clock = std::chrono::steady_clock;
 using compute::Volume;
 
 constexpr char kVolume[] = "bench-replica-lag";
-constexpr uint32_t kReplicaLevel = 2;
 constexpr uint32_t kRowPages = 256;
 constexpr auto kCatchUpTimeout = std::chrono::seconds(30);
 constexpr auto kOvertime = std::chrono::seconds(2);  // for a writer that cannot keep its rate
@@ -306,12 +304,10 @@ absl::Status Explained(const absl::Status& status) {
 
 absl::Status Run(const Session& session, const ReplicaLagOptions& options) {
   ASSIGN_OR_RETURN(auto launcher, session.OpenCluster());
-  absl::Status status = control::RequireLevel(launcher.cluster(), kReplicaLevel, "a replica");
-  if (!status.ok()) return status;
   ASSIGN_OR_RETURN(const auto writer, BenchVolume::Open(launcher, kVolume, options.force));
   LagBench bench(session, writer->volume());
   session.Say(absl::StrCat("opening ", Count(options.replicas, "replica"), " of volume ", kVolume));
-  status = bench.Prepare(launcher, options.replicas);
+  absl::Status status = bench.Prepare(launcher, options.replicas);
   std::vector<RateResult> results;
   for (size_t i = 0; i < options.rates.size() && status.ok(); ++i) {
     auto result = bench.Measure(static_cast<uint32_t>(options.rates[i]), options.seconds);

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/servers/groups.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/plan_cluster.h"
 #include "process/status_macros.h"
@@ -18,10 +17,6 @@ namespace {
 absl::Status SetProtection(const Session& session, const std::string& name, bool is_protected) {
   RETURN_IF_ERROR(launcher::CheckVolumeName(name));
   ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
-  if (is_protected) {  // a mirror or a recovery protects a volume at any level
-    RETURN_IF_ERROR(
-        control::RequireLevel(launcher.cluster(), launcher::kBranchesLevel, "protecting a volume"));
-  }
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), name));
   RETURN_IF_ERROR(control::ChangeVolumePolicy(
       launcher.cluster(), volume,

@@ -13,7 +13,6 @@ namespace hexad::cli {
 
 absl::StatusOr<std::optional<BackupGuard>> BackupGuard::Of(const launcher::Launcher& launcher,
                                                            const compute::VolumeEntry& volume) {
-  // JobCluster refuses a cluster whose level is too low for backups.
   ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
   const auto job = control::JobRegisters(nodes).Read({control::JobKind::kBackup, volume.name});
   if (absl::IsNotFound(job.status())) return std::nullopt;

@@ -14,7 +14,6 @@ namespace hexad::cli {
 
 absl::StatusOr<std::optional<MirrorGuard>> MirrorGuard::Of(const launcher::Launcher& launcher,
                                                            const compute::VolumeEntry& volume) {
-  // JobCluster refuses a cluster whose level is too low for mirrors.
   ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
   const auto job = control::JobRegisters(nodes).Read(MirrorJob(volume.name));
   if (absl::IsNotFound(job.status())) return std::nullopt;

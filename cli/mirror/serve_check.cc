@@ -34,7 +34,7 @@ absl::StatusOr<std::unique_ptr<follow::Site>> ConnectToPeer(const control::Peer&
 absl::Status CheckMayServe(const ServedVolume& volume, const std::stop_token& stop) {
   const auto local =
       Region::Of(launcher::JobCluster::Open(volume.cluster, volume.tls_dir, {}), stop);
-  if (!local.ok()) return absl::OkStatus();  // also below level 2, which has no roles
+  if (!local.ok()) return absl::OkStatus();
   const auto ours = local->Inspect(volume.name);
   if (!ours.ok()) return absl::OkStatus();
   if (!ours->replication.is_primary()) return control::CheckPrimary(ours->replication, volume.name);

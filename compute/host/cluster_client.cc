@@ -335,24 +335,6 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
-// One response is enough, so the first round does not wait long for a hung node.
-absl::Status ClusterClient::CheckLevelForReplicas(const OpenOptions& options) {
-  constexpr uint32_t kReadLogLevel = 2;
-  bool answered = false;
-  for (const Duration round : {Duration::Millis(500), Duration::Seconds(5)}) {
-    if (options.stop.stop_requested()) return absl::UnavailableError("the opening was stopped");
-    const Duration timeout = std::min(round, options.open_timeout);
-    for (const v1::NodeDescription& node : DescribeNodes(/*with_segments=*/false, timeout)) {
-      if (node.level() >= kReadLogLevel) return absl::OkStatus();
-      answered = true;
-    }
-  }
-  if (!answered) return absl::UnavailableError("no storage node responds");
-  return absl::FailedPreconditionError(
-      "a replica needs cluster level 2: at level 1 the nodes do not serve their log. Raise the "
-      "level with hexad upgrade --finish; you cannot go back to the previous release then");
-}
-
 absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& name,
                                                             const OpenOptions& options) {
   if (options.writer.lal == 0 || options.writer.lal > quorum::kMaxLal) {
@@ -374,7 +356,6 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
     return absl::OutOfRangeError("that read point lies above every VDL");
   absl::Status may = options.read_only ? nodes_->Require(Role::kReader, "reading a volume")
                                        : nodes_->Require(Role::kWriter, "writing to a volume");
-  if (may.ok() && options.follow) may = CheckLevelForReplicas(options);
   if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();

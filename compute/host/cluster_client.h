@@ -46,8 +46,6 @@ class ClusterClient final : public Cluster {
   bool FinishRecovery(const std::string& name, const absl::Status& read_error);
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
-  // FAILED_PRECONDITION unless the nodes serve ReadLog.
-  absl::Status CheckLevelForReplicas(const OpenOptions& options);
   // What a placement of `copies` segments needs to know (placement.h).
   absl::StatusOr<ClusterView> ViewForPlacing(size_t copies);
 

@@ -15,7 +15,6 @@ namespace {
 using PageAsks = PageCalls::Asks;
 
 constexpr uint32_t kMaxRunBytes = proto::kMaxPagesAtOnce * quorum::kMaxPageSize;
-constexpr Duration kRetryRunsAfter = Duration::Seconds(60);
 
 std::vector<PageAnswer> AllFailed(const PageAsks& asks, const absl::Status& why) {
   std::vector<PageAnswer> answers;
@@ -52,11 +51,6 @@ std::vector<PageAnswer> AnswersOf(const PageAsks& asks, absl::StatusOr<v1::ReadR
   return answers;
 }
 
-// With TLS, a node refuses a method that it does not know.
-bool IsUnknownMethod(const absl::Status& status) {
-  return absl::IsUnimplemented(status) || absl::IsPermissionDenied(status);
-}
-
 Instant NewAskDeadline() { return MonotonicNow() + PageReadCore::kAskDeadline; }
 
 }  // namespace
@@ -91,13 +85,9 @@ void PageCalls::Ask(const ClusterNodes& nodes, Asks asks) {
 
 void PageCalls::Dispatch(const Channel& channel, Asks asks) {
   if (asks.size() < kShortestRun && !asks.front().is_run) return Enqueue(channel, std::move(asks));
-  bool is_one_run = std::ranges::all_of(asks, [&](const PageReads::Ask& ask) {
+  const bool is_one_run = std::ranges::all_of(asks, [&](const PageReads::Ask& ask) {
     return proto::FitInOneRun(ask.question, asks.front().question);
   });
-  {
-    const absl::MutexLock lock(&mutex_);
-    is_one_run = is_one_run && MonotonicNow() >= lanes_[asks.front().node].runs_from;
-  }
   if (is_one_run) return SendRun(channel, std::move(asks));
   SendInParts(channel, asks, NewAskDeadline());
 }
@@ -107,18 +97,11 @@ void PageCalls::SendRun(const Channel& channel, Asks asks) {
   v1::ReadRunRequest request;
   proto::ToWire(asks.front().question, request.mutable_read());
   for (const PageReads::Ask& ask : asks) request.add_pages(ask.question.page.value());
-  channel->ReadRun(request, PageReadCore::kAskDeadline,
-                   [self = shared_from_this(), channel, asks = std::move(asks),
-                    deadline = NewAskDeadline()](absl::StatusOr<v1::ReadRunAnswer> wire) {
-                     if (!IsUnknownMethod(wire.status())) {
-                       return self->listener_(AnswersOf(asks, std::move(wire)));
-                     }
-                     {
-                       const absl::MutexLock lock(&self->mutex_);
-                       self->lanes_[asks.front().node].runs_from = MonotonicNow() + kRetryRunsAfter;
-                     }
-                     self->SendInParts(channel, asks, deadline);
-                   });
+  channel->ReadRun(
+      request, PageReadCore::kAskDeadline,
+      [self = shared_from_this(), asks = std::move(asks)](absl::StatusOr<v1::ReadRunAnswer> wire) {
+        self->listener_(AnswersOf(asks, std::move(wire)));
+      });
 }
 
 void PageCalls::SendInParts(const Channel& channel, const Asks& asks, Instant deadline) {
@@ -182,13 +165,9 @@ void PageCalls::Send(const Channel& channel, Asks asks, Instant deadline,
   v1::ReadManyRequest request;
   for (const PageReads::Ask& ask : asks) proto::ToWire(ask.question, request.add_reads());
   channel->ReadMany(request, timeout,
-                    [self = shared_from_this(), channel, asks = std::move(asks), deadline,
+                    [self = shared_from_this(), asks = std::move(asks),
                      then = std::move(then)](absl::StatusOr<v1::ReadManyAnswer> wire) {
-                      if (absl::IsUnimplemented(wire.status())) {  // a node of an earlier release
-                        for (const auto& ask : asks) self->Send(channel, {ask}, deadline, [] {});
-                      } else {
-                        self->listener_(AnswersOf(asks, std::move(wire)));
-                      }
+                      self->listener_(AnswersOf(asks, std::move(wire)));
                       then();
                     });
 }

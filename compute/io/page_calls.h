@@ -48,7 +48,6 @@ class PageCalls : public std::enable_shared_from_this<PageCalls> {
     int in_flight = 0;  // at most kCallsInFlight
     Asks waiting;       // fewer than kMaxPagesAtOnce; empty unless all calls are in flight
     Instant deadline;   // of their call: that of the read that has waited longest
-    Instant runs_from;  // before that, the node is believed to be too old for ReadRun
   };
 
   void Dispatch(const Channel& channel, Asks asks);

@@ -79,7 +79,7 @@ void FetchUnlistedCopies(NodeCalls& calls, ClusterView& view) {
   std::map<PgId, std::vector<CopiesFetch>> summarized;
   for (auto& [node, disk] : view.reports) {
     for (quorum::SegmentReport& segment : disk.segments) {
-      if (!disk.can_rebuild || !segment.HasUnlistedCopies()) continue;
+      if (!segment.HasUnlistedCopies()) continue;
       summarized[segment.membership.pg].push_back({node, &segment});
     }
   }

@@ -38,10 +38,6 @@ const char* NameOf(Verification verification) {
   return kNames.at(static_cast<size_t>(verification));
 }
 
-bool BackupSpec::NeedsLevel3() const {
-  return !location.may_delete || location.instance_role || verification != Verification::kFull;
-}
-
 std::string NewSeriesId(CommitTime now, uint64_t random) {
   const std::time_t seconds = now.value() / 1'000'000;
   std::tm utc = {};

@@ -1,5 +1,5 @@
 // A job is a backup, a mirror or global tables. Its spec is a register that commands write, and its
-// report is a register that the runner writes (docs/guides/backup.md). Both need cluster level 2.
+// report is a register that the runner writes (docs/guides/backup.md).
 // Every client of the cluster can read them, so they hold no secrets.
 #pragma once
 
@@ -44,8 +44,6 @@ struct BackupSpec {
   bool refreshes = true;  // it stores needed objects again before they are two windows old
   Verification verification = Verification::kFull;
 
-  // A runner that predates level 3 would ignore some of its fields, to the user's harm.
-  bool NeedsLevel3() const;
   bool operator==(const BackupSpec&) const = default;
 };
 // "20261229t120000z-1a2b3c4d". Later ids sort after earlier ones.
@@ -88,7 +86,7 @@ struct TableRegion {
   bool operator==(const TableRegion&) const = default;
 };
 
-// The tables themselves say which regions they have. It needs cluster level 3.
+// The tables themselves say which regions they have.
 struct ReplicationSpec {
   std::vector<TableRegion> regions = {};  // this cluster first
 

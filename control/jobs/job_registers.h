@@ -33,7 +33,6 @@ class JobRegisters {
   // NOT_FOUND; DATA_LOSS if it is damaged.
   absl::StatusOr<JobSpec> Read(const JobId& id) const;
   // Returns it with a new revision. INVALID_ARGUMENT if it could not be read back.
-  // REQUIRES: the cluster is at level 2.
   absl::StatusOr<JobSpec> Write(JobSpec spec) const;
   // Its runner stops the job, and then removes the report. NOT_FOUND if `timeline` is given, and
   // the job is another volume's.

@@ -78,10 +78,6 @@ absl::StatusOr<Plan> SurveyAndPlan(RecoveryHost& host, const WriterPositions& wr
   for (const auto& [id, az] : deployment.nodes) {
     SurveyedNode& node = survey.nodes.emplace_back(SurveyedNode{id, az});
     if (!reports.contains(id)) continue;
-    if (!reports.at(id).can_repair) {
-      return absl::UnimplementedError(id.value() +
-                                      " runs an older program, which cannot change memberships");
-    }
     const ClusterId cluster = reports.at(id).cluster;
     const bool ours = cluster == ClusterId() || cluster == deployment.cluster ||
                       (unfinished.has_value() && unfinished->Covers(id, cluster));

@@ -99,7 +99,7 @@ absl::Status CheckSpreadingContinues(const compute::SpreadStatus& status) {
 }  // namespace
 
 SpreadPlan PlanSpreading(const Cluster& cluster, const compute::RepairState& now) {
-  SpreadPlan plan{.nodes = compute::NodesForSpreading(now.view, now.health)};
+  SpreadPlan plan{.nodes = compute::NodesForSpreading(now.health)};
   compute::SegmentBalance balance(now.view, now.health, plan.nodes);
   plan.before = balance.Counts();
   while (const std::optional<compute::SegmentMove> move = balance.NextMove()) {

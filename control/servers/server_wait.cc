@@ -74,9 +74,8 @@ absl::StatusOr<int> AwaitHostReplicas(const Cluster& cluster, const std::string&
   uint32_t count = 0;
   const auto poll = [&]() -> absl::StatusOr<bool> {
     ASSIGN_OR_RETURN(std::vector<ServerReport> hosts, ListCandidates(cluster, volume));
-    std::erase_if(hosts, [](const ServerReport& one) {
-      return !one.fitness || one.phase == servers::ServerPhase::kFailed;
-    });
+    std::erase_if(
+        hosts, [](const ServerReport& one) { return one.phase == servers::ServerPhase::kFailed; });
     const ServerReport* active = servers::ActiveCandidateOf(hosts);
     count = std::min<size_t>(spec.endpoint.replicas, hosts.size());
     bool is_done = active != nullptr;

@@ -59,7 +59,7 @@ struct SegmentOfNode {
   const v1::SegmentDescription* said;
 };
 
-// For a PG whose membership no node reports: they are all down, or run an older program. The members
+// For a PG whose membership no node reports, because they are all down. The members
 // of a PG beyond the first are the nodes that hold it.
 quorum::Membership MembershipOf(const v1::NameValue& name, uint64_t pg,
                                 const std::vector<SegmentOfNode>& held, const ClusterSpec& spec) {

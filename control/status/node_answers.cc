@@ -51,8 +51,7 @@ std::map<NodeId, quorum::DiskReport> ReportsOf(const Supervisor* supervisor,
 
 JobsPicture ListJobs(const std::shared_ptr<DescribedCalls>& calls,
                      const AdminClient::Descriptions& said) {
-  const auto may_have_jobs = [](const auto& node) { return node.ok() && node->level() >= 2; };
-  if (std::ranges::none_of(said, may_have_jobs)) return {};
+  if (std::ranges::none_of(said, [](const auto& node) { return node.ok(); })) return {};
   auto jobs = JobRegisters(calls).List();
   if (!jobs.ok()) return {.error = std::string(jobs.status().message())};
   std::erase_if(*jobs, [](const JobStatus& job) { return absl::IsNotFound(job.spec.status()); });

@@ -114,9 +114,6 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
       }
       return told(For::kDisk, "AZ ", wait.az.value(), " has no other node with room to replace ",
                   wait.node.value());
-    case Reason::kOldProgram:
-      return told(For::kOther, wait.node.value(),
-                  " runs an older version that does not support repairs");
     case Reason::kThirdChange:
       return told(For::kOther, wait.node.value(), " is replaced after two other members");
     case Reason::kNoOrders:
@@ -135,7 +132,7 @@ void AddSpreading(const compute::RepairState& survey, ClusterStatus& cluster) {
   compute::SpreadStatus& status = cluster.spread.emplace(survey.plan.spread);
   if (survey.view.spread.has_value()) return;
   const compute::SegmentBalance balance(survey.view, survey.health,
-                                        compute::NodesForSpreading(survey.view, survey.health));
+                                        compute::NodesForSpreading(survey.health));
   status.moves_left = balance.MovesLeft();
   cluster.lopsided = survey.AllIsWell() && balance.IsLopsided();
 }

@@ -19,12 +19,7 @@ void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<ServerReport>&
                           .pause_after_ms = spec.endpoint.pause_after_ms,
                           .direct_port = spec.direct_port()};
   for (const ServerReport& one : candidates) {
-    if (!one.endpoint) {
-      volume.server_status.notes.push_back(
-          {absl::StrCat(one.name, " has no endpoint for volume ", volume.name),
-           "its release is older, so it neither pools, pauses nor forwards",
-           "upgrade that host (docs/guides/upgrades.md)"});
-    } else if (one.endpoint->port != 0 || one.is_clone) {
+    if (one.endpoint && (one.endpoint->port != 0 || one.is_clone)) {
       const bool counts = &one == active || one.endpoint->upstream_epoch == 0;
       endpoint.clients = endpoint.clients.value_or(0) + (counts ? one.endpoint->clients : 0);
       endpoint.waiting += one.endpoint->waiting;

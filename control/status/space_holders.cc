@@ -23,9 +23,7 @@ std::set<std::string> LaggingNodes(const VolumePicture& volume) {
 
 std::string RemedyForLog(const VolumePicture& volume) {
   if (LaggingNodes(volume).empty()) return "wait: nodes delete coalesced log while space is low";
-  return absl::StrCat("bring these nodes back. If ", process::Command({"upgrade"}),
-                      " shows a level below 3, all log is kept for them until ",
-                      process::Command({"upgrade", "--finish"}));
+  return "bring these nodes back";
 }
 
 std::vector<SpaceHolder> HoldersOf(const VolumePicture& volume, const SpaceUsage& usage,

@@ -67,7 +67,7 @@ Problem ExplainCopies(const UnhealthyCopy& copy, const std::vector<std::string>&
                                       Command({"logs", cluster.writer}))
                        : Command({"heal"});
   } else if (copy.state == CopyState::kUnknown) {
-    problem.why = "the node did not list its copies in time, or runs an older version";
+    problem.why = "the node did not list its copies in time";
   } else if (copy.rebuild && copy.rebuild->trouble.empty()) {
     absl::StrAppend(&problem.what, "; rebuilding, ", copy.rebuild->percent, " %");
   } else if (copy.rebuild) {

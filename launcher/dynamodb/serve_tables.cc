@@ -6,7 +6,6 @@
 #include "compute/dynamodb/api/site.h"
 #include "compute/dynamodb/tables/store.h"
 #include "control/admin_client.h"
-#include "control/upgrade.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/dynamodb/addresses.h"
@@ -21,7 +20,6 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr uint32_t kTablesLevel = 3;
 constexpr process::Millis kTablesTimeout{20'000};
 
 // False if it is empty and can be formatted.
@@ -86,7 +84,6 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
         absl::StatusCode::kUnavailable,
         {"DynamoDB needs the compute, which does not run", "", process::Command({"up"})});
   }
-  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kTablesLevel, "DynamoDB"));
   RETURN_IF_ERROR(CheckIsNoGroup(launcher, volume));
   ClusterRecord record = launcher.record();
   RETURN_IF_ERROR(record.on_hosts() ? DynamodbAccessOf(launcher.dir()).status()

@@ -14,7 +14,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/io/clocks.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/directory_identity.h"
@@ -34,7 +33,6 @@ using control::JobReport;
 using control::JobSpec;
 using control::JobStatus;
 
-constexpr uint32_t kJobsLevel = 2;
 constexpr Duration kSiteTimeout = Duration::Seconds(5);
 constexpr process::Millis kJobLookEvery{50};
 constexpr process::Millis kTakeoverTimeout{20'000};
@@ -141,7 +139,6 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
                             story.why, dir ? process::Command({"up", "--dir", shown}) : ""});
   }
   if (!nodes.ok()) return nodes.status();
-  RETURN_IF_ERROR(control::RequireLevel(cluster, kJobsLevel, "a backup or a mirror"));
   return JobCluster(std::move(dir), std::move(cluster), std::move(peer),
                     control::JobRegisters(*std::move(nodes)), std::move(options));
 }

@@ -23,8 +23,7 @@ namespace hexad::launcher {
 class JobCluster {
  public:
   // `path` is a cluster directory, an administrator's directory, a directory of `hexad cert`, or a
-  // cluster file, which may come with `tls_dir`. UNAVAILABLE if the cluster is down. It refuses a
-  // cluster below level 2, and names `hexad upgrade --finish`.
+  // cluster file, which may come with `tls_dir`. UNAVAILABLE if the cluster is down.
   static absl::StatusOr<JobCluster> Open(const std::string& path, const std::string& tls_dir,
                                          LauncherOptions options);
   static absl::StatusOr<JobCluster> Open(const control::Peer& peer, LauncherOptions options);
@@ -78,7 +77,7 @@ class JobCluster {
 
 // The job came with a copy of the cluster directory. This needs no node.
 absl::StatusOr<bool> IsJobOfAnotherDirectory(const ClusterDir& dir, const control::JobSpec& spec);
-// JobCluster::ForgetCredentials, at any level of the cluster.
+// JobCluster::ForgetCredentials, also while the cluster is down.
 absl::Status ForgetBackupCredentials(const ClusterDir& dir, const std::string& volume);
 
 // For `hexad up`: starts the runner if the cluster has jobs or expiring branches, or may have some.

@@ -170,11 +170,9 @@ absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
   ASSIGN_OR_RETURN(auto host, LocalHost::Create(launcher));
   auto plan = control::PlanRecovery(host, writers, unfinished);
   if (plan.ok()) return plan;
-  return process::Failed(
-      plan.status().code(),
-      {"cannot find out what the disks hold", std::string(plan.status().message()),
-       absl::IsUnimplemented(plan.status()) ? process::Command({"restart", "NODE"})
-                                            : process::Command({"recover"})});
+  return process::Failed(plan.status().code(),
+                         {"cannot find out what the disks hold",
+                          std::string(plan.status().message()), process::Command({"recover"})});
 }
 
 absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan) {

@@ -97,10 +97,7 @@ class Runner {
       RunnerLog(status.ok() ? "connected" : absl::StrCat("waiting: ", status.message()));
     }
     connection_ = status;
-    if (status.ok()) return kListEvery;
-    // A cluster may stay at level 1 for months.
-    return process::ExitCodeOf(status) == process::ExitCode::kRefused ? kReconnectEvery * 5
-                                                                      : kReconnectEvery;
+    return status.ok() ? kListEvery : kReconnectEvery;
   }
 
   // Jobs go on through an outage, unless the addresses may now lead to another cluster.

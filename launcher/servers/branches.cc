@@ -8,7 +8,6 @@
 #include "compute/repair/drops.h"
 #include "control/jobs/job_registers.h"
 #include "control/servers/init_scripts.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
@@ -78,7 +77,6 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
   const std::string& sql = request.own.init_sql;
   if (sql.empty() && !request.expire_ms) return absl::OkStatus();
   const std::string flag = sql.empty() ? "--expire" : "--init-sql";
-  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, flag));
   ASSIGN_OR_RETURN(const auto server, IfFound(FindServerSpec(launcher, parent)));
   if (!server || (!sql.empty() && server->engine == "redis")) {
     return process::WrongUsage({flag + " does not apply to a clone of " + parent,

@@ -6,7 +6,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "control/volume_view.h"
 #include "launcher/volumes.h"
@@ -59,7 +58,6 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   const ServerRequest plain{
       .engine = request.engine, .volume = request.volume, .program_dir = request.program_dir};
   RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
-  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--upgrade"));
   // Only a backtrack could undo a failure.
   if (request.engine != "postgres")
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), request.volume));

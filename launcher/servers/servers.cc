@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/time_travel.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "launcher/machine/runner_name.h"
@@ -104,12 +103,6 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
     return process::Refused({"the clone " + request.volume + " is unfinished", "",
                              "repeat the command that began it, or: " +
                                  process::Command({"volume", "drop", request.volume})});
-  }
-  for (const auto& [is_used, what] :
-       {std::pair(!request.program_dir.empty(), "--bin"),
-        std::pair(request.engine == "mysql", "MySQL"),
-        std::pair(request.endpoint.pool_size.has_value(), "--pool-size")}) {
-    if (is_used) RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, what));
   }
   return absl::OkStatus();
 }

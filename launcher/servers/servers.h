@@ -14,7 +14,7 @@
 
 namespace hexad::launcher {
 
-// Refuses what the engine, the site or the cluster's level does not support.
+// Refuses what the engine or the site does not support.
 absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
 
 // It also wakes a paused local server.

@@ -53,7 +53,7 @@ struct ReplicationState {
   static ReplicationState Empty(VolumeRole role);
 
   bool is_primary() const { return role == VolumeRole::kPrimary; }
-  // Never replicated. Only this value may be stored below cluster level 2.
+  // Never replicated.
   bool is_default() const { return *this == ReplicationState(); }
   bool is_readable() const { return role != VolumeRole::kRestoring && !complete_to.IsNone(); }
   // R must not pass the last complete state, because a promotion returns to it.

@@ -14,7 +14,7 @@
 
 namespace hexad::follow {
 
-// REQUIRES: the cluster is at level 2 or higher. It outlives what it has opened.
+// It outlives what it has opened.
 class Site {
  public:
   virtual ~Site() = default;

@@ -16,8 +16,6 @@
 namespace hexad::launcher {
 
 inline constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
-// Older releases would ignore a volume's policy, and the newer fields of a spec.
-inline constexpr uint32_t kBranchesLevel = 3;
 
 struct ServerRequest {
   std::string engine;

@@ -79,12 +79,8 @@ absl::Status CheckSwitchover(const control::ServerSpec& spec,
   if (spec.stopped || IsHeld(spec) || active == nullptr)
     return process::Refused({what, "the server is not running", process::Command({"status"})});
   std::vector<std::string> names;
-  for (const ServerReport& one : candidates) {
-    names.push_back(one.name);
-    if (one.fitness) continue;
-    return process::Refused(
-        {what, one.name + " runs an older release", "upgrade that host (docs/guides/upgrades.md)"});
-  }
+  names.reserve(candidates.size());
+  for (const ServerReport& one : candidates) names.push_back(one.name);
   const auto chosen = std::ranges::find(candidates, host, &ServerReport::name);
   if (chosen == candidates.end()) {
     return process::Refused(

@@ -10,7 +10,6 @@ int PlaceReplica(std::vector<ServerReport> hosts, const std::string& host, int r
   const auto current = [replicas](const ServerReport& one) {
     return one.replica && one.replica->index <= replicas ? one.replica->index : 0;
   };
-  std::erase_if(hosts, [](const auto& one) { return !one.fitness; });  // of an older release
   std::ranges::sort(hosts, {}, [&](const ServerReport& one) {
     const bool is_broken = !one.is_fit() || one.phase == ServerPhase::kFailed;
     return std::tuple(is_broken, one.is_active(), current(one) == 0, one.name);

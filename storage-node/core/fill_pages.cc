@@ -92,7 +92,7 @@ absl::StatusOr<bool> Stretch::Advance(Copy& copy) {
 
 absl::Status Stretch::Fetch(Copy& copy) {
   if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
-  const bool accepts_loss = copy.site.record().fill_from != 0 && copy.site.turn().allows_holes;
+  const bool accepts_loss = copy.site.record().fill_from != 0;
   if (!source_.has_value() && has_met_damage_ && accepts_loss && !with_holes_) {
     if (!timeout_.ok()) return timeout_;
     with_holes_ = true;

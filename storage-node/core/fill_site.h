@@ -27,7 +27,6 @@ struct FillTurn {
   bool pressed = false;   // the coalescer is behind: more log should wait
   // Neither the coalescer nor the scrub writes to this segment.
   absl::FunctionRef<bool()> is_at_rest;
-  bool allows_holes = false;  // the cluster's level does (log/page_hole.h)
 };
 
 // The batch after which a segment holds nothing but its config, and the same in memory.

@@ -18,8 +18,8 @@ void PlanSurvey(const SegmentTimelines& timelines, const quorum::AskSurvey& ask,
   size_t bytes = 0;  // as stored
   std::vector<quorum::TimelineSurvey> all;
   for (const auto& [id, timeline] : timelines) {
-    if (ask.after.has_value() && id <= *ask.after) continue;
-    plan.more = ask.after.has_value() && bytes > plan.part_bytes;
+    if (id <= ask.after) continue;
+    plan.more = bytes > plan.part_bytes;
     if (plan.more) break;
     const TimelineLog& log = timeline.log;
     all.push_back({.timeline = id,

@@ -38,8 +38,6 @@ void NodeCore::Dispatch(const Input& in, Instant now, Effects& out) {
   const auto handle = [&]<class Kind>(const Kind& input) {
     if constexpr (StampInput<Kind>) {
       stamps_.On(input, now, out);
-    } else if constexpr (std::is_same_v<Kind, LevelRaised>) {
-      options_.level = std::max(options_.level, input.level);
     } else if (stamps_.Admit(in, out)) {
       On(input, now, out);
     }
@@ -245,8 +243,7 @@ void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
 // --- background ----------------------------------------------------------------------------------
 
 void NodeCore::VisitSegments(Instant now, Effects& out) {
-  const SegmentCoalescing::Policy policy{.bounds_space = options_.level >= kBoundedSpaceLevel,
-                                         .disk_low = sweeps_.disk_low(),
+  const SegmentCoalescing::Policy policy{.disk_low = sweeps_.disk_low(),
                                          .min_backlog_bytes = options_.coalesce_at_bytes / 2};
   std::vector<HoldLapsed> lapsed;
   Outlet outlet(*this, out);
@@ -258,10 +255,9 @@ void NodeCore::VisitSegments(Instant now, Effects& out) {
     segment->holds().Advance(now, sweeps_.disk_low(), lapsed);
     segment->followers().Advance(now, sweeps_.disk_low(), outlet);
     segment->coalescing().SetPolicy(policy);
-    if (policy.bounds_space)
-      segment->coalescing().unread_pages().Advance(now, options_.sweep_every, fill_share_, outlet);
+    segment->coalescing().unread_pages().Advance(now, options_.sweep_every, fill_share_, outlet);
     // Only the repairer knows whether a low disk still takes writes.
-    if (policy.bounds_space && !policy.disk_low) segment->rebuild().RequestLagging(now, outlet);
+    if (!policy.disk_low) segment->rebuild().RequestLagging(now, outlet);
     if (segment->rebuild().has_work()) changing_.insert(pg);
   }
   for (HoldLapsed& lapse : lapsed) out.emplace_back(std::move(lapse));

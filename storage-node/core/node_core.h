@@ -35,10 +35,6 @@ namespace hexad::storage_node {
 
 // ---- the core -----------------------------------------------------------------------------------
 
-// From this level on, log is deleted before an absent member has it, and pages may be holes
-// (docs/guides/upgrades.md).
-inline constexpr uint32_t kBoundedSpaceLevel = 3;
-
 struct NodeOptions {
   NodeId node;
   AzId az;
@@ -62,7 +58,6 @@ struct NodeOptions {
   StampOptions stamps = {};
   // After a start, and after joining a PG, readers get this long to renew their holds.
   Duration hold_grace = {};
-  uint32_t level = 1;  // the cluster's
 };
 
 // What the scrub has done since the node started.

@@ -186,18 +186,13 @@ struct DiskSpaceChanged {
   bool low = false;
 };
 
-// The cluster's level (docs/guides/upgrades.md) has risen, durably.
-struct LevelRaised {
-  uint32_t level = 0;
-};
-
 using NodeInput =
     std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
                  GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
                  RebuildAsked, PageUnreadable, LogFileDamaged, FloorAsked, StampsReceived,
                  StampsAnswered, SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked,
-                 ReformAsked, ExpireAsked, DiskSpaceChanged, LevelRaised>;
+                 ReformAsked, ExpireAsked, DiskSpaceChanged>;
 
 // ---- effects ------------------------------------------------------------------------------------
 

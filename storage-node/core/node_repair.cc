@@ -18,10 +18,9 @@ namespace {
 // stuck member repeats for ever. Nor does a learner that fetches the newest log until its
 // replacement ends.
 bool NeedsLease(const quorum::FillAsk& ask, const SegmentTimeline& timeline,
-                const quorum::Membership& membership, uint32_t level) {
+                const quorum::Membership& membership) {
   const auto* log = std::get_if<quorum::AskLog>(&ask.what);
   if (log == nullptr) return true;
-  if (level < kBoundedSpaceLevel) return membership.replacing.empty();  // which keeps all log
   return log->after >= timeline.backlog.deleted_to() &&
          (membership.replacing.empty() || log->after < timeline.log.coalesced());
 }
@@ -121,8 +120,7 @@ void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
   segment->membership().Install(asked.ask.membership, outlet);
   if (auto refused = segment->timelines().RefuseMembership(to)) return refuse(*std::move(refused));
   SegmentTimeline* timeline = segment->timelines().Here(to.timeline);
-  if (timeline != nullptr &&
-      NeedsLease(asked.ask, *timeline, segment->config().membership, options_.level)) {
+  if (timeline != nullptr && NeedsLease(asked.ask, *timeline, segment->config().membership)) {
     segment->timelines().Lease(*timeline, now + kSourceLease);
   }
   // Log behind a gap can fill a node for good. Two such members would wait for each other's answer.
@@ -215,7 +213,6 @@ void NodeCore::AdvanceChanges(Instant now, Effects& out) {
     const bool may_copy = std::ranges::count_if(changing_, is_copying) < kFillsAtOnce;
     WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
       FillTurn turn{now, outlet, fill_share_, may_copy, pressed, is_at_rest};
-      turn.allows_holes = options_.level >= kBoundedSpaceLevel;
       s.membership().Advance(turn);
     });
     Fill* fill = segment->membership().fill();
@@ -249,8 +246,6 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.roster = identity_.roster;
   report.rollback = stamps_.rollback();
   report.quarantined = report.rollback.has_value();
-  report.can_repair = true;
-  report.can_rebuild = true;
   report.corrupts_writes = fill_share_.corrupts_writes();
   report.votes = identity_.votes;
   report.seat = identity_.seat;

@@ -79,7 +79,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanForFloor(TimelineId id, bool 
   const TimelineLog& log = timeline->log;
   const bool holds_space = disk_low && log.hot_bytes() >= (size_t{1} << 20);
   const bool is_due = log.hot_bytes() > 0 && (holds_space || log.HotLogHoldsFloor());
-  const Lsn undone_to = policy_.bounds_space ? EndOfUndoneLog(log) : Lsn::None();
+  const Lsn undone_to = EndOfUndoneLog(log);
   if (!is_due && undone_to.IsNone()) return std::nullopt;
   auto plan = log.PlanCoalesce(timelines_.AncestorsOf(log.begun().path), undone_to);
   if (!plan.has_value()) return std::nullopt;
@@ -110,8 +110,8 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.hot_mib = log.hot_bytes() >> 20;
   inputs.epoch = log.begun().path.epoch();
   inputs.dropped = timeline->dropped;
-  inputs.parent_dropped = policy_.bounds_space && !ancestors.empty() &&
-                          timelines_.At(ancestors.back()->begun().path.timeline()).dropped;
+  inputs.parent_dropped =
+      !ancestors.empty() && timelines_.At(ancestors.back()->begun().path.timeline()).dropped;
   inputs.freeable_pages = timeline->freeable.size();
   inputs.disk_low = disk_low;
   plan.sweep = timeline->sweep.Start(inputs, trigger);
@@ -150,19 +150,18 @@ Lsn SegmentCoalescing::PeersNeedLogAbove(SegmentTimeline& timeline,
     if (reported == timeline.peer_scl.end()) continue;
     scl = reported->second;
     // What else is logged below the floor was undone, and has expired.
-    if (policy_.bounds_space && scl >= timeline.log.scl()) scl = std::max(scl, plan.floor);
+    if (scl >= timeline.log.scl()) scl = std::max(scl, plan.floor);
   }
   const uint64_t budget = policy_.disk_low ? 0 : BacklogBudget(timeline);
   const bool is_joining = peers.size() == membership.copies();  // so it does not count itself
-  return timeline.backlog.NeededAbove(peers, membership.write + (is_joining ? 1 : 0),
-                                      policy_.bounds_space ? budget : UINT64_MAX);
+  return timeline.backlog.NeededAbove(peers, membership.write + (is_joining ? 1 : 0), budget);
 }
 
 // A learner reports no SCL, and needs the log of dropped timelines as well. One that falls out of the
 // window starts over.
 Lsn SegmentCoalescing::LearnersNeedLogAbove(SegmentTimeline& timeline) const {
   if (timelines_.config().membership.replacing.empty()) return Lsn::Max();
-  if (!policy_.bounds_space || timeline.dropped || !timelines_.serves()) return Lsn::None();
+  if (timeline.dropped || !timelines_.serves()) return Lsn::None();
   const uint64_t window =
       policy_.disk_low ? policy_.min_backlog_bytes : 2 * BacklogBudget(timeline);
   const Lsn start = timeline.backlog.WindowStart(window);

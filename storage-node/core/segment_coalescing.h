@@ -14,9 +14,8 @@ class SegmentCoalescing {
  public:
   explicit SegmentCoalescing(SegmentTimelines& timelines) : timelines_(timelines) {}
 
-  // What the node allows. The default keeps everything, as the levels below 3 require.
+  // How much log the node can afford to keep for others.
   struct Policy {
-    bool bounds_space = false;
     bool disk_low = false;
     uint64_t min_backlog_bytes = 0;  // kept for an absent member however small the copy is
   };

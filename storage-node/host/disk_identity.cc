@@ -22,15 +22,13 @@ namespace {
 // above forks, and is level 1. Format 4 stands for all later levels and names one, so that any release
 // can say what it does not speak.
 constexpr uint8_t kFirstFormat = 1;
-constexpr uint8_t kFirstLevelFormat = 3;
 constexpr uint8_t kFormat = 4;
 constexpr char kDiskKey[] = "h/disk";
 
 std::string Encode(const DiskIdentity& identity) {
   std::string bytes;
-  const bool names_level = identity.level != proto::kFirstLevel;
-  AppendLe(bytes, names_level ? kFormat : kFirstLevelFormat);
-  if (names_level) AppendLe(bytes, identity.level);
+  AppendLe(bytes, kFormat);
+  AppendLe(bytes, identity.level);
   AppendLe(bytes, identity.incarnation.value());
   for (const std::string& name : {identity.node.value(), identity.az.value()}) {
     AppendLe(bytes, static_cast<uint8_t>(name.size()));
@@ -47,10 +45,10 @@ absl::StatusOr<DiskIdentity> Decode(std::string_view bytes) {
         absl::StrCat("the data folder has format ", format, ", this program knows ", kFormat));
   }
   DiskIdentity identity;
-  if (format == kFormat) identity.level = reader.Int<uint32_t>();
-  if (reader.ok()) {
-    if (auto spoken = CheckDiskLevel(identity.level, proto::ThisRelease()); !spoken.ok())
-      return spoken;
+  identity.level = format == kFormat ? reader.Int<uint32_t>() : 1;
+  // A later level may lay out the rest differently.
+  if (reader.ok() && identity.level > proto::ThisRelease().max_level) {
+    return CheckDiskLevel(identity.level, proto::ThisRelease());
   }
   identity.incarnation = Incarnation(reader.Int<uint64_t>());
   identity.node = NodeId(std::string(reader.Bytes(reader.Int<uint8_t>())));
@@ -80,18 +78,20 @@ absl::Status WriteIdentity(SegmentStore& store, const DiskIdentity& identity) {
 }
 
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
-                                       Incarnation fresh_incarnation) {
+                                       Incarnation fresh_incarnation, EarlierLevel earlier) {
   INVARIANT(fresh_incarnation != Incarnation());
   std::optional<std::string> found;
   bool anything = false;
+  bool has_joined = false;
   const auto status = store.ScanMeta("", [&](std::string_view key, std::string_view value) {
     anything = true;
+    has_joined = has_joined || !key.starts_with(kHostMetaPrefix);
     if (key == kDiskKey) found = std::string(value);
   });
   if (!status.ok()) return status;
   if (!found.has_value()) {
     if (anything) return absl::DataLossError("the data folder has lost its identity");
-    DiskIdentity fresh{node, az, fresh_incarnation, proto::ThisRelease().min_level};
+    DiskIdentity fresh{node, az, fresh_incarnation};
     if (auto written = WriteIdentity(store, fresh); !written.ok()) return written;
     return fresh;
   }
@@ -104,7 +104,11 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
                      "; move it back to ", identity->node.value(),
                      " and run hexad up, or name another --data folder"));
   }
-  if (*found == Encode(*identity)) return identity;
+  const proto::Release own = proto::ThisRelease();
+  if (own.Speaks(identity->level)) return identity;
+  if (has_joined && earlier == EarlierLevel::kRefuse) return CheckDiskLevel(identity->level, own);
+  // Each level reads what the earlier ones stored, so only this number changes.
+  identity->level = own.min_level;
   if (auto noted = WriteIdentity(store, *identity); !noted.ok()) return noted;
   return identity;
 }

@@ -18,15 +18,22 @@ struct DiskIdentity {
   NodeId node;
   AzId az;
   Incarnation incarnation;
-  uint32_t level = proto::kFirstLevel;  // of the cluster
+  uint32_t level = proto::ThisRelease().min_level;  // of the cluster
+};
+
+// What a node does with a directory whose level is below all that its release speaks.
+enum class EarlierLevel : uint8_t {
+  kRefuse,  // its peers and callers may still run the release that needs that level
+  kRaise,   // all processes of a local cluster change their release together
 };
 
 // The identity on the disk; on a fresh one, it is made (`fresh_incarnation`, not 0) and synced
 // first. FAILED_PRECONDITION: the disk belongs to another node or AZ, or has a level that this release
-// does not speak. DATA_LOSS: it holds segments but no identity, or a damaged one. A folder from before
-// levels gets the format of level 1, so that earlier programs refuse it from now on.
+// does not speak. DATA_LOSS: it holds segments but no identity, or a damaged one. An earlier level is
+// always raised if the node has never joined a cluster.
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
-                                       Incarnation fresh_incarnation);
+                                       Incarnation fresh_incarnation,
+                                       EarlierLevel earlier = EarlierLevel::kRefuse);
 
 // FAILED_PRECONDITION names both levels, and the way out.
 absl::Status CheckDiskLevel(uint32_t level, const proto::Release& release);

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "quorum/base/types.h"
 #include "storage-node/core/node_messages.h"
+#include "storage-node/host/disk_identity.h"
 #include "storage-node/store/rocksdb_segment_store.h"
 #include "storage-node/store/segment_store.h"
 #include "topology/topology.h"
@@ -51,6 +52,7 @@ struct NodeHostOptions {
   // then destroys the host, and starts another with `erase` set to the argument.
   std::function<void(const EraseDisk&)> on_discard = {};
   std::optional<EraseDisk> erase = {};
+  EarlierLevel earlier_level = EarlierLevel::kRefuse;
   const proto::tls::Credentials* credentials = nullptr;  // null: plaintext
 };
 

@@ -22,7 +22,7 @@ bool NodeLevel::IsOwnCluster(ClusterId cluster) const {
 
 void NodeLevel::OnRaiseCall(UnaryCall& call) {
   v1::RaiseLevelRequest request;
-  if (!call.ParseRequest(request) || request.level() < proto::kFirstLevel) {
+  if (!call.ParseRequest(request) || request.level() == 0) {
     return call.Fail(absl::InvalidArgumentError("not a RaiseLevelRequest with a level"));
   }
   if (!IsOwnCluster(ClusterId(request.cluster()))) {

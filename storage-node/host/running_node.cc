@@ -45,7 +45,6 @@ NodeOptions CoreOptions(const NodeHostOptions& options, const DiskIdentity& disk
   core.node = options.node;
   core.az = options.az;
   core.incarnation = disk.incarnation;
-  core.level = disk.level;
   core.seed = DrawNonZero();
   core.hold_grace = quorum::kHoldTtl;
   if (options.coalesce_at_bytes != 0) core.coalesce_at_bytes = options.coalesce_at_bytes;
@@ -65,7 +64,7 @@ NodeOptions CoreOptions(const NodeHostOptions& options, const DiskIdentity& disk
 
 absl::StatusOr<DiskIdentity> OpenDisk(SegmentStore& store, const NodeHostOptions& options) {
   DiskIdentity fresh{options.node, options.az, Incarnation(DrawNonZero())};
-  auto found = ClaimDisk(store, fresh.node, fresh.az, fresh.incarnation);
+  auto found = ClaimDisk(store, fresh.node, fresh.az, fresh.incarnation, options.earlier_level);
   if (!found.ok() || !options.erase.has_value() || options.erase->disk != found->incarnation) {
     return found;
   }
@@ -187,10 +186,7 @@ absl::Status RunningNode::Serve() {
   driver_ = std::make_unique<NodeDriver>(*core_, *store_, metrics_, outside);
   level_ = std::make_unique<NodeLevel>(
       disk_, NodeLevel::Site{*store_, *work_, [this] { return Identity().cluster; },
-                             [this](uint32_t level) {
-                               server_->SetLevel(level);
-                               if (!stopping_) driver_->Step(LevelRaised{level});
-                             },
+                             [this](uint32_t level) { server_->SetLevel(level); },
                              [this](const absl::Status& status) { FailStop(status); }});
   router_ = std::make_unique<CallRouter>(
       *driver_, *level_,

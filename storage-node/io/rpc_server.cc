@@ -17,7 +17,6 @@ namespace hexad::storage_node {
 namespace {
 
 constexpr int kStreamsPerConnection = 1024;
-constexpr char kGossipMethod[] = "/hexad.v1.SegmentService/Gossip";
 
 absl::Status Stopping() { return absl::UnavailableError("this node is stopping"); }
 
@@ -33,12 +32,10 @@ proto::PeerRelease ReleaseOfCaller(const grpc::GenericServerContext& context) {
   const auto agent = metadata.find("user-agent");
   const std::string named =
       agent == metadata.end() ? "" : std::string(agent->second.data(), agent->second.size());
-  const bool histories = context.method() == kLogMethod || context.method() == kGossipMethod;
-  return proto::ParseUserAgent(named,
-                               histories ? proto::Unnamed::kFirstProtocol : proto::Unnamed::kTool);
+  return proto::ParseUserAgent(named);
 }
 
-// Older programs name no receiver. Describe is exempt, because it shows where an address leads. Form
+// Other tools name no receiver. Describe is exempt, because it shows where an address leads. Form
 // and Reform change the cluster, and check it themselves.
 absl::Status CheckAddressee(const grpc::GenericServerContext& context,
                             const RpcServer::Handler& handler) {

@@ -41,7 +41,7 @@ struct RpcServerOptions {
   int max_unary_calls = 1024;          // unary calls at a time
   size_t memory_bytes = 256 << 20;     // gRPC's buffers over all connections
   const proto::tls::Credentials* credentials = nullptr;
-  uint32_t level = proto::kFirstLevel;  // callers must speak it
+  uint32_t level = proto::ThisRelease().min_level;  // callers must speak it
 };
 
 class RpcServer : private LogStream::Owner {

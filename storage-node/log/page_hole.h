@@ -1,6 +1,6 @@
 // A hole is a version that stands in for contents that the page store does not have. It is an image
 // of one byte, so it hides older versions, and a read that depends on it fails instead of returning
-// them or zeros. Holes need cluster level 3.
+// them or zeros.
 #pragma once
 
 #include <cstdint>

@@ -26,7 +26,7 @@ constexpr uint8_t kClearedFormat = 4;
 // All others are written as before, so that an older program opens a folder until its first repair.
 constexpr uint8_t kRepairFormat = 4;
 constexpr uint8_t kMovedSeatFormat = 5;    // of an identity that knows of a seat on another node
-constexpr uint8_t kReplicationFormat = 5;  // of a manifest with a replication state; level 2
+constexpr uint8_t kReplicationFormat = 5;  // of a manifest with a replication state
 
 // --- pieces --------------------------------------------------------------------------------------
 

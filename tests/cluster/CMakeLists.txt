@@ -104,7 +104,7 @@ foreach(group backup chaos cli dynamodb healing jobs mirror monitoring mounts se
     hexad_runs_in_pairs(${side} cluster.${group}.${stem})
   endforeach()
 endforeach()
-hexad_test_runs(cluster.upgrades.levels_test previous_release next_release)
+hexad_test_runs(cluster.upgrades.levels_test next_release)
 # The TLS handshakes of their dozens of processes need both cores.
 hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test)
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour

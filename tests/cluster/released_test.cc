@@ -50,6 +50,11 @@ TEST(Released, AClusterOfFormat2OpensWhole) {
               testing::Not(testing::HasSubstr("at most 3 GiB per node")))
       << "its volumes keep the retention that they were made with";
   ExpectContents(folder, 3136);
+  const auto nodes = folder.Run({"upgrade", "--json"}).Json().at("nodes");
+  ASSERT_EQ(nodes.size(), 6U);
+  for (const auto& node : nodes) {
+    EXPECT_EQ(node.at("level"), 3) << "its first start raises it from level 1";
+  }
 }
 
 // n7 has replaced n6 there, and n6 still has its vote.

@@ -2,8 +2,6 @@
 #include <memory>
 #include <string>
 
-#include "proto/channel.h"
-#include "proto/node.grpc.pb.h"
 #include "tests/cluster/engine_fixture.h"
 
 namespace hexad::compute {
@@ -19,22 +17,8 @@ class VolumeReplica : public EngineTest {
     options.read_only = options.follow = true;
     options.commit_timeout = kPatience;
     options.zone = AzId("b");
-    ASSERT_NO_FATAL_FAILURE(RaiseLevel());
     replica_ = OpenTestVolume(*cluster_, options);
     ASSERT_TRUE(writer_ != nullptr && replica_ != nullptr);
-  }
-
-  void RaiseLevel() {
-    v1::RaiseLevelRequest request;
-    request.set_cluster(cluster_->id().value());
-    request.set_level(2);
-    for (const topology::TopologyNode& node : nodes_.topology().nodes) {
-      grpc::ClientContext context;
-      v1::OrderTaken taken;
-      const auto stub = v1::NodeService::NewStub(proto::Connect(node.address));
-      const grpc::Status raised = stub->RaiseLevel(&context, request, &taken);
-      ASSERT_TRUE(raised.ok()) << raised.error_message();
-    }
   }
 
   // Returns once the replica has applied it.
@@ -101,15 +85,13 @@ TEST_F(VolumeReplica, AddsUnderFivePercentToWhatTheNodesReceive) {
   RecordProperty("replica_per_mille", static_cast<int>(by_replica * 1'000 / by_writer));
 }
 
-TEST_F(EngineTest, OnlyAReaderFollowsAndNotAtLevel1) {
+TEST_F(EngineTest, OnlyAReaderFollows) {
   Create();
   OpenOptions options;
   options.follow = true;
   EXPECT_TRUE(absl::IsInvalidArgument(cluster_->Open("main", options).status()));
   options.read_only = true;
-  const absl::Status refused = cluster_->Open("main", options).status();
-  EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
-  EXPECT_NE(refused.message().find("upgrade --finish"), std::string::npos);
+  EXPECT_TRUE(cluster_->Open("main", options).ok());
 }
 
 }  // namespace

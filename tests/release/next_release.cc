@@ -4,6 +4,6 @@
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = "99.0.0", .min_level = 1, .max_level = 4}; }
+Release ThisRelease() { return {.version = "99.0.0", .min_level = 3, .max_level = 4}; }
 
 }  // namespace hexad::proto

@@ -100,13 +100,11 @@ struct Arguments {
   bool twice = false;
   bool quiet = false;
   bool no_minimize = false;
-  bool baseline = false;
   bool announced_only = false;
 
   SimOptions Vary(SimOptions options) const {
-    options.is_baseline = baseline;
-    if (baseline || announced_only) options.freshness = backtrack::Freshness::kAnnounced;
-    return baseline ? options : DrawLevelAndQuorum(std::move(options));
+    if (announced_only) options.freshness = backtrack::Freshness::kAnnounced;
+    return DrawQuorum(std::move(options));
   }
 };
 
@@ -269,8 +267,6 @@ int Main(int argc, char** argv) {
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");
   app.add_option("--point", arguments.point, "run only this crash point and print its events");
   app.add_option("--traces", arguments.traces, "write each seed and its trace hash to this file");
-  app.add_flag("--baseline", arguments.baseline,
-               "level 2, 4 of 6 and --announced-only, where the seeds of old bugs were found");
   app.add_flag("--announced-only", arguments.announced_only,
                "readers take the VDL that the nodes have heard, and confirm no later commit");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare the traces");

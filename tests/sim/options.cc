@@ -346,11 +346,9 @@ SimOptions DrawForkOptions(uint64_t seed) {
   return options;
 }
 
-SimOptions DrawLevelAndQuorum(SimOptions baseline) {
-  SimOptions options = std::move(baseline);
+SimOptions DrawQuorum(SimOptions options) {
   const uint64_t variant = options.seed % 10;
   if (variant == 9) return options;
-  options.level = storage_node::kBoundedSpaceLevel;
   options.min_outage = Duration::Millis(300);
   const bool has_own_cluster =
       options.recover || (options.own_run.has_value() && options.own_run->flag == "--mirror");
@@ -378,7 +376,6 @@ std::string WorkloadArgument(const SimOptions& options) {
 }  // namespace
 
 std::string SimOptions::LoadArgument() const {
-  if (is_baseline) return WorkloadArgument(*this) + "--baseline ";
   return WorkloadArgument(*this) + (only_announced() ? "--announced-only " : "");
 }
 
@@ -387,12 +384,12 @@ std::string SimOptions::Arguments() const { return absl::StrCat(LoadArgument(), 
 std::string SimOptions::Describe() const {
   if (own_run.has_value() && !own_run->has_cluster) return "";
   std::string text = absl::StrCat(
-      "level=", level, " quorum=", write, "/", copies, " nodes=", nodes,
-      " pages_per_pg=", pages_per_pg, " coalesce_at=", coalesce_at_bytes,
-      " hot_log_limit=", hot_log_limit_bytes, " gossip=", gossip_every.millis(),
-      "ms scrub=", scrub_pages, "/", scrub_every.millis(), "ms sync=", disk.sync.micros(), "+",
-      disk.jitter.micros(), "us net=", link.delay.micros(), "+", link.jitter.micros(),
-      "us repeated=", fabric.repeated_per_mille, "/1000 reordered=", fabric.reordered_per_mille,
+      "quorum=", write, "/", copies, " nodes=", nodes, " pages_per_pg=", pages_per_pg,
+      " coalesce_at=", coalesce_at_bytes, " hot_log_limit=", hot_log_limit_bytes,
+      " gossip=", gossip_every.millis(), "ms scrub=", scrub_pages, "/", scrub_every.millis(),
+      "ms sync=", disk.sync.micros(), "+", disk.jitter.micros(), "us net=", link.delay.micros(),
+      "+", link.jitter.micros(), "us repeated=", fabric.repeated_per_mille,
+      "/1000 reordered=", fabric.reordered_per_mille,
       "/1000 corrupted=", fabric.corrupted_per_mille, "/1000\n");
   absl::StrAppend(&text, "lal=", lal, " boxcar=", writer.boxcar_target_bytes,
                   " in_flight=", writer.in_flight_limit_bytes, " retain=", writer.retain_bytes,

@@ -32,13 +32,11 @@ struct SimOptions {
   uint64_t seed = 1;
   Duration safety = Duration::Seconds(30);  // the phase with faults
 
-  uint32_t level = 2;  // the cluster's
   uint32_t write = 4;
   uint32_t copies = 6;
   // History ages during a shorter outage. The default is longer than any run.
   Duration min_outage = Duration::Seconds(1'000'000);
-  bool is_baseline = false;  // asked for with --baseline
-  // Of snapshots, followers and clones. kAnnounced, with --announced-only, keeps older known seeds.
+  // Of snapshots, followers and clones. kAnnounced with --announced-only.
   backtrack::Freshness freshness = backtrack::Freshness::kConfirmed;
 
   size_t nodes = 6;
@@ -78,7 +76,6 @@ struct SimOptions {
 
   bool only_announced() const { return freshness == backtrack::Freshness::kAnnounced; }
   size_t spare_copies() const { return copies - write; }
-  bool bounds_space() const { return level >= storage_node::kBoundedSpaceLevel; }
 
   // What runs this seed again: "--seed 7".
   std::string Arguments() const;
@@ -99,8 +96,8 @@ SimOptions DrawRepairOptions(uint64_t seed);
 SimOptions DrawHealOptions(uint64_t seed);
 // The same with short retention and frequent clones, so that GC floors pass their forks.
 SimOptions DrawForkOptions(uint64_t seed);
-// The functions above draw the baseline: level 2, and 4 of 6. This moves nine seeds in ten to level
-// 3, and every fifth one to 2 of 3 as well, if its workload allows that.
-SimOptions DrawLevelAndQuorum(SimOptions baseline);
+// The functions above draw 4 of 6. This moves every fifth seed to 2 of 3, if its workload allows that,
+// and shortens `min_outage` for nine seeds in ten.
+SimOptions DrawQuorum(SimOptions options);
 
 }  // namespace hexad::sim

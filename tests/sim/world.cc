@@ -62,7 +62,6 @@ void World::MakeCluster() {
     node.az = AzId(std::string(1, static_cast<char>('a' + AzOf(i))));
     node.incarnation = Incarnation(kFirstIncarnation + i);
     node.seed = prng_.Next();
-    node.level = options_.level;
     node.coalesce_at_bytes = options_.coalesce_at_bytes;
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
     node.sweep_every = kSweepPeriod;

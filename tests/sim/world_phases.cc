@@ -71,7 +71,7 @@ Verdict World::Run(const FaultPlan& plan) {
   Say("LIVENESS: a core is healed");
   injector.Heal(WhoStaysBroken());
   Tell(Healed{false});
-  if (cloner_ != nullptr && repairs_ == nullptr && options_.bounds_space()) cloner_->RepeatDrops();
+  if (cloner_ != nullptr && repairs_ == nullptr) cloner_->RepeatDrops();
   CheckLiveness();
 
   Say("CONVERGENCE: everything is healed");
@@ -86,9 +86,7 @@ Verdict World::Run(const FaultPlan& plan) {
   if (!options_.repair.heal) CheckClones();
   CheckSql();
   CheckFiles();
-  const Duration rest = options_.bounds_space() ? kLogRest + kSpaceRest : kSpaceRest;
-  if (!options_.repair.on || options_.bounds_space())
-    RunUntil(scheduler_.now() + rest + kSweepPeriod);
+  RunUntil(scheduler_.now() + kLogRest + kSpaceRest + kSweepPeriod);
   LookAround();
   verdict_.trace = scheduler_.trace();
   if (!failed()) verdict_.at = scheduler_.now();

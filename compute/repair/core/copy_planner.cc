@@ -50,16 +50,13 @@ void RebuildPlanner::Plan(const ClusterView& view, const ClusterHealth& health, 
         if (is_due(pg.membership.pg, disk.node, id, fault)) order.timelines.push_back(id);
       }
       const bool rebuilds = !order.timelines.empty() && !disk.disk_full;
-      using Reason = RepairWait::Reason;
-      plan.waits.push_back(
-          {.reason = rebuilds && !disk.can_rebuild ? Reason::kOldProgram : Reason::kUnhealthy,
-           .pg = pg.membership.pg,
-           .node = disk.node,
-           .have = static_cast<int>(member.faults.size()),
-           .fill = member.rebuild,
-           .copy = member.Worst()});
-      if (rebuilds && disk.can_rebuild)
-        plan.steps.emplace_back(RebuildStep{disk.node, std::move(order)});
+      plan.waits.push_back({.reason = RepairWait::Reason::kUnhealthy,
+                            .pg = pg.membership.pg,
+                            .node = disk.node,
+                            .have = static_cast<int>(member.faults.size()),
+                            .fill = member.rebuild,
+                            .copy = member.Worst()});
+      if (rebuilds) plan.steps.emplace_back(RebuildStep{disk.node, std::move(order)});
     }
   }
 }

@@ -228,7 +228,7 @@ bool PgPlanner::IsFit(const NodeId& node, int place) const {
   }
   const quorum::DiskReport& report = all_.view.reports.at(node);
   const uint64_t needed = pg_.bytes + all_.load[node].bytes;
-  return report.can_repair && !report.disk_full && report.free_bytes.value_or(needed) >= needed;
+  return !report.disk_full && report.free_bytes.value_or(needed) >= needed;
 }
 
 bool PgPlanner::CorruptsWrites(const NodeId& node) const {
@@ -289,10 +289,6 @@ bool PgPlanner::MayDecide() {
   int installed = 0;
   for (int i = 0; i < static_cast<int>(pg_.members.size()); ++i) {
     if (!pg_.up.Has(i)) continue;
-    if (!all_.view.reports.at(now_.members[i].node).can_repair) {
-      Wait(Reason::kOldProgram, now_.members[i].node);
-      return false;
-    }
     counting += now_.Counts(i) ? 1 : 0;
     installed += now_.Counts(i) && pg_.members[i].installed ? 1 : 0;
   }

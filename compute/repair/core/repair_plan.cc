@@ -145,8 +145,6 @@ std::string WaitText(const RepairWait& wait) {
                     "; start the others, or run hexad recover");
     case Reason::kNotInForce:
       return StrCat(wait.have, " members have installed the newest membership, of ", wait.need);
-    case Reason::kOldProgram:
-      return StrCat(node, " runs a program that cannot repair; upgrade it");
     case Reason::kUnconfirmed:
       return StrCat(node, " does not answer this process, but too few members miss it");
     case Reason::kSilent:

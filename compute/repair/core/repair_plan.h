@@ -91,7 +91,6 @@ struct RepairWait {
     kLost,           // `have` whole members, and a read needs `need`; no `node`
     kNoWriteQuorum,  // `have` members are up, and the next step needs `need`; no `node`
     kNotInForce,     // `have` members have installed the newest membership, of `need`; no `node`
-    kOldProgram,     // `node` runs a program that knows no changes of membership
     kUnconfirmed,    // `node` does not answer this process, but too few members miss it
     kSilent,         // for `silent`; its place is given away in `left`
     kHeld,           // it is silent, and held for `left`

@@ -64,7 +64,7 @@ bool PlanAdmission(Planning& all, const quorum::Voter& current, const NodeId& to
   for (const auto& [id, node] : all.health.nodes) {
     if (!node.votes) continue;
     takes_a_vote = takes_a_vote || node.seat == current.seat;
-    if (node.seat == current.seat || !all.view.reports.at(id).can_repair) excluded.insert(id);
+    if (node.seat == current.seat) excluded.insert(id);
   }
   const int have = AcceptorsLeft(all.health, excluded);
   // A seat has no vote while it moves. If it has one now, the others must survive a failure meanwhile.
@@ -92,10 +92,8 @@ std::optional<NodeId> SuccessorFor(const ClusterView& view, const ClusterHealth&
   std::vector<NodeId> fit;
   for (const auto& [id, node] : health.nodes) {
     if (node.state != NodeState::kUp) continue;
-    const quorum::DiskReport& report = view.reports.at(id);
-    if (node.votes && !report.can_rebuild) return std::nullopt;
     if (node.founder || node.az != az || IsOrderedToLeave(node)) continue;
-    if (report.can_rebuild && !report.disk_full) fit.push_back(id);
+    if (!view.reports.at(id).disk_full) fit.push_back(id);
   }
   if (fit.empty()) return std::nullopt;
   // Prefer a node that has segments, so that an unused spare stays removable.

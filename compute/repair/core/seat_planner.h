@@ -11,8 +11,8 @@
 
 namespace hexad::compute {
 
-// The node that the seat would move to. Nothing if no node is fit, if a voter runs an older program,
-// or if each register has only one acceptor.
+// The node that the seat would move to. Nothing if no node is fit, or if each register has only one
+// acceptor.
 std::optional<NodeId> SuccessorFor(const ClusterView& view, const ClusterHealth& health,
                                    const NodeId& seat);
 

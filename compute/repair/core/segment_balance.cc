@@ -17,18 +17,18 @@ bool IsWorthAMove(size_t from, size_t to) { return from >= to + 2; }
 
 }  // namespace
 
-std::set<NodeId> NodesForSpreading(const ClusterView& view, const ClusterHealth& health) {
+std::set<NodeId> NodesForSpreading(const ClusterHealth& health) {
   std::set<NodeId> nodes;
   for (const auto& [id, node] : health.nodes) {
     if (node.state != NodeState::kUp || node.order.drained) continue;
-    if (node.order.replaced != node.disk && view.reports.at(id).can_repair) nodes.insert(id);
+    if (node.order.replaced != node.disk) nodes.insert(id);
   }
   return nodes;
 }
 
 SegmentBalance::SegmentBalance(const ClusterView& view, const ClusterHealth& health,
                                const std::set<NodeId>& nodes) {
-  for (const NodeId& id : NodesForSpreading(view, health)) {
+  for (const NodeId& id : NodesForSpreading(health)) {
     if (!nodes.contains(id)) continue;
     const quorum::DiskReport& report = view.reports.at(id);
     const uint64_t free = report.disk_full ? 0 : report.free_bytes.value_or(kUnknownFreeBytes);

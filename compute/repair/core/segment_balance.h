@@ -55,6 +55,6 @@ class SegmentBalance {
 };
 
 // The nodes that are up and not drained, and can take segments.
-std::set<NodeId> NodesForSpreading(const ClusterView& view, const ClusterHealth& health);
+std::set<NodeId> NodesForSpreading(const ClusterHealth& health);
 
 }  // namespace hexad::compute

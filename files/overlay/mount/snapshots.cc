@@ -31,13 +31,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenForBases(Cluster& cluster,
   options.read_only = options.follow = true;
   options.freshness = compute::Freshness::kAnnounced;  // the standby gets the rest as WAL
   options.reader_name = spec.reader_name;
-  auto volume = cluster.Open(spec.volume, options);
-  if (!absl::IsFailedPrecondition(volume.status())) return volume;
-  options.follow = false;  // nodes at cluster level 1 do not serve their log
-  volume = cluster.Open(spec.volume, options);
-  if (volume.ok())
-    spdlog::warn("at cluster level 1, each move of the base empties the page caches");
-  return volume;
+  return cluster.Open(spec.volume, options);
 }
 
 }  // namespace

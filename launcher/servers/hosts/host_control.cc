@@ -11,7 +11,6 @@
 #include "control/servers/retired_ports.h"
 #include "control/servers/server_wait.h"
 #include "control/status/server_picture.h"
-#include "control/upgrade.h"
 #include "control/volume_view.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/servers/clones/client_files.h"
@@ -28,7 +27,6 @@ namespace {
 using control::ServerSpec;
 using servers::ServerReport;
 
-constexpr uint32_t kClonesOnHostsLevel = 3;  // also for replicas
 constexpr Duration kListSpecsTimeout = Duration::Seconds(3);
 
 size_t CountManagers(const std::vector<proto::Caller>& callers) {
@@ -68,8 +66,6 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
     spec.clone_id = 0;
     spec.mount_port = 0;
   } else if (spec.clone_id != 0 || CountManagers(callers) > 0) {
-    RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kClonesOnHostsLevel,
-                                          "a server on a clone without init --serve"));
     ASSIGN_OR_RETURN(const compute::VolumeEntry entry, engine.Find(before.volume));
     // Its password derives from this, and so survives a reset.
     if (spec.clone_id == 0)
@@ -85,7 +81,7 @@ absl::Status CheckReplicasFit(const Launcher& launcher, int replicas) {
     return process::WrongUsage({absl::StrCat(replicas, " replicas do not fit on ", hosts, " hosts"),
                                 "each host runs at most one", absl::StrCat("--replicas ", hosts)});
   }
-  return control::RequireLevel(launcher.cluster(), kClonesOnHostsLevel, "a replica on hosts");
+  return absl::OkStatus();
 }
 
 struct UnclaimedMount {
@@ -171,7 +167,6 @@ absl::StatusOr<ServerPlan> HostControl::Plan(const ServerRequest& request) {
   ASSIGN_OR_RETURN(after, PlanServerOnHosts(after, request, all, ports));
   const bool is_clone = after.clone_id != 0;
   if (is_clone) RETURN_IF_ERROR(control::CheckPermitted(policy, volume_, after));
-  RETURN_IF_ERROR(CheckHostsKnowSettings(after, candidates));
   RETURN_IF_ERROR(EnsureServerVolume(launcher_, *engine, volume_, before, after));
   if (is_clone) clone_ = {before, ports, request.port.has_value(), CountManagers(callers)};
   return ServerPlan{{volume_, before},

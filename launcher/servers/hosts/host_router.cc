@@ -27,8 +27,7 @@ HostRouter::Decision HostRouter::Step(const Input& input, process::Millis now) {
   Decision decision{.upstream = input.own};
   if (!input.own && active != nullptr && active->generation >= generation &&
       (active->phase == Phase::kServing || active->phase == Phase::kUnresponsive)) {
-    // An older release ignores the endpoint, so its server has the public port.
-    const int port = active->endpoint ? active->endpoint->port : spec.port;
+    const int port = active->endpoint ? active->endpoint->port : 0;
     if (port != 0) decision.upstream = Upstream{active->name, port, active->epoch};
   }
   bool peer_wants_server = false;

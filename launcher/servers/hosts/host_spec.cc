@@ -97,25 +97,4 @@ std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std
   return warnings;
 }
 
-absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
-                                    const std::vector<servers::ServerReport>& candidates) {
-  const Engine* engine = FindEngine(spec.engine);
-  const bool has_rules =
-      engine != nullptr &&
-      std::ranges::count(engine->parse(spec.options), "hexad.hba", &ServerOption::name) > 0;
-  for (const servers::ServerReport& candidate : candidates) {
-    if (has_rules && !candidate.fitness) {
-      return process::Refused({candidate.name + " would ignore hexad.hba",
-                               "it runs an older release",
-                               "upgrade that host (docs/guides/upgrades.md)"});
-    }
-    if (candidate.endpoint || !spec.endpoint.exists()) continue;
-    return process::Refused(
-        {candidate.name + " cannot run an endpoint",
-         "its hexad serve is of an older release, which would ignore --pool and --pause-after",
-         "upgrade that host (docs/guides/upgrades.md)"});
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace hexad::launcher

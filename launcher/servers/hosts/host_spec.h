@@ -22,8 +22,4 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
 // Returns a warning for each option that it removes, except for references to secrets.
 std::vector<std::string> RemoveCredentials(const Engine& engine, std::vector<std::string>& words);
 
-// Refuses an endpoint or access rules while a host would ignore them.
-absl::Status CheckHostsKnowSettings(const control::ServerSpec& spec,
-                                    const std::vector<servers::ServerReport>& candidates);
-
 }  // namespace hexad::launcher

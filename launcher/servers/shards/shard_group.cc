@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/plan_cluster.h"
@@ -144,7 +143,6 @@ absl::StatusOr<ShardSpec> PlanGroup(const Launcher& launcher, const std::string&
   if (std::ranges::count(AllProcesses(launcher.record()), name) > 0)
     return process::Refused(
         {"a process of this cluster is called " + name, "", "choose another name"});
-  RETURN_IF_ERROR(control::RequireLevel(launcher.cluster(), kBranchesLevel, "--shards"));
   const Deployment& hosts = launcher.record().deployment;
   if (launcher.record().on_hosts() &&
       std::ranges::count(hosts.servers, "redis", &HostedServer::engine) == 0) {

@@ -25,7 +25,7 @@ absl::StatusOr<std::optional<control::ShardSpec>> FindWholeGroup(const Launcher&
 // Refuses to start a shard during an unfinished backtrack or clone.
 absl::Status CheckGroupComplete(const control::ShardSpec& group);
 
-// Checks the name and the cluster's level, and changes nothing.
+// Checks the name, and changes nothing.
 absl::StatusOr<control::ShardSpec> PlanGroup(const Launcher& launcher, const std::string& name,
                                              int count);
 // Refuses any volume with the name of a shard.

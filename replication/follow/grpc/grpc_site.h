@@ -10,7 +10,7 @@
 
 namespace hexad::follow {
 
-// Errors as Cluster::Connect. The site is thread-safe. Its caller checks the cluster's level.
+// Errors as Cluster::Connect. The site is thread-safe.
 absl::StatusOr<std::unique_ptr<Site>> ConnectSite(const topology::Topology& topology,
                                                   Duration timeout, std::stop_token stop);
 

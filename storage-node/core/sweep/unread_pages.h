@@ -23,7 +23,7 @@ class UnreadPagesPoll {
  public:
   explicit UnreadPagesPoll(SegmentTimelines& timelines) : timelines_(timelines) {}
 
-  // Starts a poll if one is due, and abandons the last one. REQUIRES: cluster level 3.
+  // Starts a poll if one is due, and abandons the last one.
   void Advance(Instant now, Duration sweep_period, FillShare& share, SegmentOutlet& out);
   void Answered(uint64_t question, const quorum::FillPart& part);
 

@@ -1,4 +1,4 @@
-"""Rolling upgrades of a local cluster from and to the pretended releases of tests/release, and back."""
+"""Rolling upgrades of a local cluster to the pretended next release of tests/release, and back."""
 import json
 import shutil
 import subprocess
@@ -50,6 +50,7 @@ class Levels(ClusterTest):
         self.assertRegex(result.stdout + result.stderr, f"is at level {level}, and Hexad .*install the newer release")
 
     def test_upgrade_rollback_and_finish(self):
+        self.assertEqual(self.levels(), [3] * 6, "a new cluster")
         self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
         self.use(self.new)
         self.restart("n1", "compute")
@@ -79,7 +80,7 @@ class Levels(ClusterTest):
         self.commit()
 
         self.use(self.old)
-        self.assertIn(f"Hexad 99.0.0 at level 4, the caller is Hexad {self.version} (levels 1 to 3)",
+        self.assertIn(f"Hexad 99.0.0 at level 4, the caller is Hexad {self.version} (level 3)",
                       self.hexad("upgrade"))
         self.use(self.new)
         self.hexad("kill", "n1")
@@ -110,46 +111,6 @@ class Levels(ClusterTest):
 
         self.hexad("wipe", "n2")
         self.wait_for("n2 to learn the level", lambda: self.levels() == [4] * 6)
-
-    def check_overlay_at_level_1(self):
-        self.hexad("volume", "create", "files", "--page-size", "8192")
-        (self.scratch / "files").mkdir()
-        mount = (f"{self.old}-mount", "--topology", self.directory / "topology.toml", "--volume", "files",
-                 "--dir", self.scratch / "files", "--private")
-        check(*mount, "--", "sh", "-c", "printf base >file")
-        result = check(*mount, "--overlay", self.scratch / "overlay", "--", "cat", "file")
-        self.assertEqual(result.stdout, "base")
-        self.assertIn("at cluster level 1", result.stderr)
-
-    def test_a_cluster_of_the_previous_release_stays_at_level_1_until_the_finish(self):
-        self.assertEqual(self.levels(), [3] * 6, "a new cluster")
-        self.hexad("down", "--wipe")
-        previous = self.scratch / "previous/hexad"
-        previous.parent.mkdir()
-        shutil.copy(self.old, previous)  # it starts the programs beside it
-        (previous.parent / "hexad-compute").symlink_to(f"{self.old}-compute")
-        (previous.parent / "hexad-storage-node").symlink_to(
-            self.old.parents[1] / "tests/previous-release/hexad-storage-node")
-        self.use(previous)
-        self.assertIn("stays at level 1, because n1 runs Hexad 0.0.9", self.hexad("up"))
-        self.sql("create table t(a int)")
-        self.hexad("down")
-
-        self.use(self.old)
-        self.hexad("up")
-        self.commit()
-        self.assertEqual(self.levels(), [1] * 6)
-        backup = ("backup", "start", "main", self.scratch / "archive", "--key-file", self.scratch / "key")
-        self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=REFUSED))
-        bench = ("bench", "replica-lag", "--replicas", "2", "--rates", "50", "--seconds", "1")
-        self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=REFUSED))
-        self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=REFUSED))
-        self.check_overlay_at_level_1()
-        self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
-        self.hexad(*backup)
-        (result,) = self.json(*bench)["rates"]
-        self.assertGreater(result["samples"], 0)
-        self.assertGreater(result["pages_verified"], 2 * 256)
 
 
 if __name__ == "__main__":

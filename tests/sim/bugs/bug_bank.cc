@@ -64,13 +64,13 @@ std::vector<Bug> ReadBugs(const fs::path& folder, const std::vector<std::string>
   return bugs;
 }
 
-// What a bug's program is run with, under the load that its text names. Only a bug that names a
-// `level` or a `freshness` needs more than the baseline, whose seeds stay put when those change.
+// What a bug's program is run with: the workload and the freshness that its text names.
 std::string Program(const fs::path& program, const Bug& bug) {
   const auto load = bug.fields.find("load");
-  const char* variant = bug.fields.contains("level") ? " --announced-only" : " --baseline";
-  if (bug.fields.contains("freshness")) variant = "";
-  return program.string() + variant + (load == bug.fields.end() ? "" : " --" + load->second);
+  const auto freshness = bug.fields.find("freshness");
+  const bool is_announced = freshness != bug.fields.end() && freshness->second == "announced";
+  return program.string() + (is_announced ? " --announced-only" : "") +
+         (load == bug.fields.end() ? "" : " --" + load->second);
 }
 
 Run RunCommand(const std::string& command) {

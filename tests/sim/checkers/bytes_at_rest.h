@@ -11,7 +11,6 @@
 
 namespace hexad::sim {
 
-// REQUIRES: cluster level 3.
 class BytesAtRestChecker : public Checker {
  public:
   // A copy of any size may keep `spare_log_bytes` for absent members.

@@ -79,9 +79,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<GaveUpChecker>());
   all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));
   all.push_back(std::make_unique<SpaceChecker>());
-  if (options.bounds_space()) {
-    all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes, options.copies));
-  }
+  all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes, options.copies));
   if (options.sql.clients > 0) {
     all.push_back(std::make_unique<SqlTransactionsChecker>());
     all.push_back(std::make_unique<SqlDatabaseChecker>(options.sql.shape));

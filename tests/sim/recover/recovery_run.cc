@@ -84,7 +84,6 @@ void RecoveryRun::MakeNodes() {
   std::vector<storage_node::NodeOptions> nodes(options_.nodes);
   for (size_t i = 0; i < nodes.size(); ++i) {
     storage_node::NodeOptions& node = nodes[i];
-    node.level = options_.level;
     node.node = NodeId(absl::StrCat("n", i + 1));
     node.az = AzId(std::string(1, "aabbccabc"[i]));
     node.incarnation = Incarnation(kFirstIncarnation + i);

@@ -26,7 +26,6 @@ Region::Region(Scheduler& scheduler, const SimOptions& options, Narrator say, ui
     node.az = AzId(std::string(1, "aabbcc"[i]));
     node.incarnation = Incarnation(kFirstIncarnation + i);
     node.seed = prng_.Next();
-    node.level = options.level;
     node.coalesce_at_bytes = options.coalesce_at_bytes;
     node.sweep_every = Duration::Millis(700);
     node.gossip_every = Duration::Millis(300);

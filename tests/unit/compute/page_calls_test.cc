@@ -22,8 +22,8 @@ namespace {
 constexpr int kReads = 100;
 constexpr uint64_t kStrayRead = 1000;
 
-// Knows no ReadMany. A page's LSN is the sum of its number and its read point.
-class OldNode : public v1::SegmentService::Service {
+// A page's LSN is the sum of its number and its read point.
+class CountingNode : public v1::SegmentService::Service {
  public:
   grpc::Status ReadPage(grpc::ServerContext*, const v1::ReadPageRequest* ask,
                         v1::ReadPageAnswer* answer) override {
@@ -33,26 +33,15 @@ class OldNode : public v1::SegmentService::Service {
     answer->mutable_page()->set_page(std::string(4096, 'x'));
     return grpc::Status::OK;
   }
-  std::atomic<int> calls = 0;
-  std::mutex gate;
-};
-
-class NewNode : public OldNode {
- public:
   grpc::Status ReadMany(grpc::ServerContext* context, const v1::ReadManyRequest* ask,
                         v1::ReadManyAnswer* answer) override {
     for (const auto& read : ask->reads()) ReadPage(context, &read, answer->add_answers());
     calls -= ask->reads_size() - 1;
     return grpc::Status::OK;
   }
-};
-
-class NodeWithRuns final : public NewNode {
- public:
   grpc::Status ReadRun(grpc::ServerContext*, const v1::ReadRunRequest* ask,
                        v1::ReadRunAnswer* answer) override {
     ++runs;
-    if (denies) return {grpc::StatusCode::PERMISSION_DENIED, "as an older node with TLS"};
     for (const uint32_t page : ask->pages()) {
       answer->add_page_lsns(page + ask->read().read_point());
       answer->add_forms(v1::PageRead::ZEROS);
@@ -60,7 +49,8 @@ class NodeWithRuns final : public NewNode {
     }
     return grpc::Status::OK;
   }
-  bool denies = false;
+  std::atomic<int> calls = 0;
+  std::mutex gate;
   std::atomic<int> runs = 0;
 };
 
@@ -69,7 +59,7 @@ class PageCallsTest : public ::testing::Test {
   enum class Pace : uint8_t { kAtOnce, kAsRuns, kBackward, kOneByOneWhileTheNodeIsBusy };
 
   // Pages of that node, and one of a node that is in no topology.
-  void AskFor(int reads, OldNode& service, Pace pace = Pace::kAtOnce) {
+  void AskFor(int reads, CountingNode& service, Pace pace = Pace::kAtOnce) {
     int port = 0;
     grpc::ServerBuilder builder;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
@@ -128,20 +118,20 @@ class PageCallsTest : public ::testing::Test {
 };
 
 TEST_F(PageCallsTest, PagesOfOneNodeTravelTogether) {
-  NewNode node;
+  CountingNode node;
   AskFor(kReads, node);
-  EXPECT_EQ(node.calls, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
+  EXPECT_EQ(node.runs + node.calls, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
 }
 
 TEST_F(PageCallsTest, ARunTakesFewerCalls) {
-  NodeWithRuns node;
+  CountingNode node;
   AskFor(proto::kMaxRunPages + 1, node, Pace::kAsRuns);
   EXPECT_EQ(node.runs, 2);
   EXPECT_EQ(node.calls, 0);
 }
 
 TEST_F(PageCallsTest, OnlyASequentialReadIsSplitIntoSmallCalls) {
-  NodeWithRuns node;
+  CountingNode node;
   AskFor(proto::kMaxRunPages, node, Pace::kBackward);
   EXPECT_EQ(node.runs, 1);
   AskFor(proto::kMaxRunPages, node);
@@ -150,24 +140,14 @@ TEST_F(PageCallsTest, OnlyASequentialReadIsSplitIntoSmallCalls) {
 
 TEST_F(PageCallsTest, ARunOfTheLargestPagesFitsIntoAMessage) {
   page_size_ = quorum::kMaxPageSize;
-  NodeWithRuns node;
+  CountingNode node;
   AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
   EXPECT_EQ(node.runs, 4);
 }
 
-TEST_F(PageCallsTest, ARunThatANodeDeniesIsReadInParts) {
-  NodeWithRuns node;
-  node.denies = true;
-  AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
-  EXPECT_EQ(node.calls, 4);
-  AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
-  EXPECT_EQ(node.calls, 8);
-  EXPECT_EQ(node.runs, 1) << "the denial is remembered";
-}
-
 TEST_F(PageCallsTest, ReadsAtTwoReadPointsShareNoRun) {
   second_read_point_from_ = 20;
-  NodeWithRuns node;
+  CountingNode node;
   AskFor(40, node, Pace::kAsRuns);
   EXPECT_EQ(node.runs, 2);
   AskFor(40, node);
@@ -176,27 +156,15 @@ TEST_F(PageCallsTest, ReadsAtTwoReadPointsShareNoRun) {
 }
 
 TEST_F(PageCallsTest, ReadsWaitForOneOfTwoCallsAndThenLeaveTogether) {
-  NewNode node;
+  CountingNode node;
   AskFor(20, node, Pace::kOneByOneWhileTheNodeIsBusy);
   EXPECT_EQ(node.calls, PageCalls::kCallsInFlight + 1);
 }
 
 TEST_F(PageCallsTest, AFullCallDoesNotWait) {
-  NewNode node;
+  CountingNode node;
   AskFor(kReads, node, Pace::kOneByOneWhileTheNodeIsBusy);
   EXPECT_EQ(node.calls, PageCalls::kCallsInFlight + 2);
-}
-
-TEST_F(PageCallsTest, ANodeOfAnEarlierReleaseServesReadsThatWaited) {
-  OldNode node;
-  AskFor(20, node, Pace::kOneByOneWhileTheNodeIsBusy);
-  EXPECT_EQ(node.calls, 20);
-}
-
-TEST_F(PageCallsTest, ANodeOfAnEarlierReleaseIsAskedPageByPage) {
-  OldNode node;
-  AskFor(kReads, node);
-  EXPECT_EQ(node.calls, kReads);
 }
 
 }  // namespace

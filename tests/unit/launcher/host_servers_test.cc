@@ -118,7 +118,6 @@ TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   const auto refusal = [&](const std::string& host) {
     return process::ProblemOf(launcher::CheckSwitchover(spec_, hosts, host)).why;
   };
-  EXPECT_EQ(refusal("h2"), "h1 runs an older release");
   hosts[0].fitness = hosts[1].fitness = servers::HostFitness();
   EXPECT_TRUE(launcher::CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
@@ -349,8 +348,6 @@ TEST_F(HostEndpoints, ClientsGoToTheNewestServerOnceItIsReady) {
             (launcher::Upstream{"h5", 7601, 5}));
   EXPECT_FALSE(Step({{Peer(Phase::kServing, 5), Peer(Phase::kStarting, 6)}}).upstream);
   EXPECT_FALSE(Step({{Peer(Phase::kStopping, 6)}}).upstream);
-  EXPECT_EQ(Step({{Host("old", Phase::kServing, 7)}}).upstream,
-            (launcher::Upstream{"old", 7432, 7}));
   spec_.generation = 3;  // its server is about to restart
   EXPECT_FALSE(Step({{Peer(Phase::kServing, 8)}}).upstream);
 }
@@ -398,16 +395,6 @@ TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
   EXPECT_EQ(StatusOf({Peer(Phase::kIdle)}).server_status.state, ServerState::kDown);
   const ServerReport wanting = Peer(Phase::kStandby, 0, {.has_served = true, .wants_server = true});
   EXPECT_EQ(StatusOf({wanting}).server_status.problems.size(), 1);
-}
-
-TEST_F(HostEndpoints, AnOlderReleaseIsRefusedAndNamed) {
-  const ServerReport old = Host("old", Phase::kServing, 5);
-  EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, paused_).ok());
-  EXPECT_EQ(process::ExitCodeOf(launcher::CheckHostsKnowSettings(spec_, {old})),
-            process::ExitCode::kRefused);
-  EXPECT_THAT(StatusOf({old}).server_status.notes.at(0).what, testing::StartsWith("old has no"));
-  spec_.endpoint = {};
-  EXPECT_TRUE(launcher::CheckHostsKnowSettings(spec_, {old}).ok());
 }
 
 TEST_F(HostEndpoints, InternalPortsCollideWithNoOther) {

@@ -68,49 +68,35 @@ TEST_F(ChannelTest, BothEndsTakeAMessageOfTheLargestSize) {
   EXPECT_EQ(AskFor(kMaxMessageBytes, channel).error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
 }
 
-absl::Status CheckAgent(const std::string& agent, Unnamed unnamed, uint32_t level = 1) {
-  return CheckPeer(ParseUserAgent(agent, unnamed), level);
+absl::Status CheckAgent(const std::string& agent, uint32_t level) {
+  return CheckPeer(ParseUserAgent(agent), level);
 }
 
 TEST(PeerVersionTest, ACallerMustSpeakTheClustersLevel) {
   const auto speaks = [](const std::string& words, uint32_t level) {
-    return CheckAgent("hexad/7.0.1 " + words, Unnamed::kFirstProtocol, level).ok();
+    return CheckAgent("hexad/7.0.1 " + words, level).ok();
   };
   for (uint32_t level = 1; level <= 4; ++level) {
     EXPECT_EQ(speaks("protocol/5 levels/2-3", level), level == 2 || level == 3) << level;
-    EXPECT_EQ(speaks("protocol/5", level), level == 1) << "a release from before levels";
-    EXPECT_TRUE(CheckAgent("grpcurl/1.8", Unnamed::kTool, level).ok());
+    EXPECT_FALSE(speaks("protocol/5", level)) << "a release from before levels";
   }
   for (const char* range : {"", "1", "1-", "-1", "0-1", "2-1", "1-2-3", "1-99999999999", "a-b"}) {
-    EXPECT_FALSE(speaks(std::string("protocol/5 levels/") + range, 1)) << range;
+    EXPECT_FALSE(speaks(std::string("levels/") + range, 1)) << range;
   }
-  const std::string message(CheckAgent("hexad/7.0.1 levels/1-2", Unnamed::kTool, 3).message());
+  const absl::Status refused = CheckAgent("hexad/7.0.1 levels/1-2", 3);
+  EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
+  const std::string message(refused.message());
   EXPECT_NE(message.find("at level 3, the caller is Hexad 7.0.1 (levels 1 and 2)"),
             std::string::npos)
       << message;
 }
 
-TEST(PeerVersionTest, OnlyAnotherProtocolIsRefused) {
-  constexpr Unnamed kTool = Unnamed::kTool;
+TEST(PeerVersionTest, ThisReleaseAndOtherToolsAreAdmitted) {
   constexpr char kLibrary[] = " grpc-c++/1.51.1 grpc-c/29.0.0 (linux; chttp2)";
-  const std::string same = " protocol/" + std::to_string(kProtocol);
-  EXPECT_TRUE(CheckAgent(UserAgent(), Unnamed::kFirstProtocol).ok());
-  EXPECT_TRUE(CheckAgent(UserAgent() + kLibrary, kTool).ok());
-  EXPECT_TRUE(CheckAgent("hexad/0.9.7" + same, kTool).ok()) << "another version, the same protocol";
-
-  const absl::Status refused = CheckAgent("hexad/7.0.1 protocol/99 grpc-c++/1.51.1", kTool);
-  EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
-  const std::string message(refused.message());
-  EXPECT_NE(message.find("Hexad 7.0.1 (protocol 99)"), std::string::npos) << message;
-  EXPECT_NE(message.find("this node is Hexad "), std::string::npos) << message;
-  EXPECT_FALSE(CheckAgent("hexad/7.0.1 protocol/", kTool).ok());
-  EXPECT_FALSE(CheckAgent("hexad/7.0.1 protocol/99999999999", kTool).ok());
-}
-
-TEST(PeerVersionTest, WhoNamesNoneIsAToolOrOld) {
-  EXPECT_TRUE(CheckAgent("grpc-c++/1.51.1", Unnamed::kTool).ok());
-  EXPECT_TRUE(CheckAgent("", Unnamed::kTool).ok());
-  EXPECT_FALSE(CheckAgent("grpc-c++/1.51.1", Unnamed::kFirstProtocol).ok());
+  EXPECT_TRUE(CheckAgent(UserAgent() + kLibrary, 3).ok());
+  EXPECT_FALSE(CheckAgent(UserAgent() + kLibrary, 2).ok());
+  EXPECT_TRUE(CheckAgent("grpcurl/1.8", 3).ok());
+  EXPECT_TRUE(CheckAgent("", 3).ok());
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ quorum::DiskReport Report() {
   report.incarnation = Incarnation(6);
   report.cluster = ClusterId(4);
   report.roster = Roster();
-  report.can_repair = report.disk_full = true;
+  report.disk_full = true;
   report.votes = false;
   report.seat = NodeId("n1");
   report.voters = Voters();
@@ -73,7 +73,6 @@ TEST(RepairCodec, AStableMembershipHasTheBytesOfOlderPrograms) {
 
 TEST(RepairCodec, CopiesComeBackAsTheyWereAndMalformedOnesAreRefused) {
   quorum::DiskReport report = Report();
-  report.can_rebuild = true;
   quorum::CopyReport& copy = report.segments[1].copies.emplace_back();
   copy.timeline = TimelineId(2);
   copy.parent = TimelineId(1);
@@ -103,15 +102,10 @@ TEST(RepairCodec, ADiskThatCorruptsWritesIsReported) {
   EXPECT_TRUE(FromWire(WireOf<v1::NodeDescription>(report)).value().corrupts_writes);
 }
 
-TEST(RepairCodec, AnOlderNodeIsJudgedByItsSegmentDescriptions) {
-  auto wire = WireOf<v1::NodeDescription>(Report());
-  v1::SegmentDescription& segment = *wire.add_segments();
-  segment.set_pg(7);
-  segment.set_scl(42);
-  segment.set_writer_silent_ms(-1);
-  const quorum::CopyReport copy = FromWire(wire).value().segments[0].copies.at(0);
-  EXPECT_EQ(copy.log_end, Lsn(42));
-  EXPECT_FALSE(copy.hears_writer);
+TEST(RepairCodec, AReportHasTheFlagsThatThePreviousReleaseRequires) {
+  const auto wire = WireOf<v1::NodeDescription>(Report());
+  EXPECT_TRUE(wire.can_repair());
+  EXPECT_TRUE(wire.can_rebuild());
 }
 
 TEST(RepairCodec, AProgramThatKnowsNoChangesRefusesAMembershipWithOne) {
@@ -135,9 +129,8 @@ TEST(RepairCodec, AReportComesBack) {
   const quorum::DiskReport sent = Report();
   const quorum::DiskReport got = FromWire(WireOf<v1::NodeDescription>(sent)).value();
   const auto plain = [](const quorum::DiskReport& r) {
-    return std::tie(r.node, r.az, r.incarnation, r.cluster, r.roster, r.can_repair, r.votes,
-                    r.voters, r.seat, r.disk_full, r.free_bytes, r.silent.at(0).node,
-                    r.silent.at(0).silent);
+    return std::tie(r.node, r.az, r.incarnation, r.cluster, r.roster, r.votes, r.voters, r.seat,
+                    r.disk_full, r.free_bytes, r.silent.at(0).node, r.silent.at(0).silent);
   };
   const auto filling = [](const quorum::SegmentReport& s) {
     const quorum::FillProgress& f = s.fill.value();

@@ -67,8 +67,6 @@ TEST(ReplicaPlacement, PrefersStandbysAndKeepsWhatRuns) {
   EXPECT_EQ(placed(2), "021");
   hosts[1].replica = hosts[2].replica;  // after a partition
   EXPECT_EQ(placed(2), "012");
-  hosts[1].fitness.reset();
-  EXPECT_EQ(placed(2), "201");
 }
 
 TEST(Listeners, AClientWaitsWhileTheSocketChangesHands) {

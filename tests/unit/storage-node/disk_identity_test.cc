@@ -29,19 +29,38 @@ class DiskFormatTest : public testing::Test {
         store_.ScanMeta("h/disk", [&](auto, std::string_view value) { stored = value; }).ok());
     return stored;
   }
-  absl::Status Claim(const char* node) {
-    return ClaimDisk(store_, NodeId(node), AzId("a"), Incarnation(9)).status();
+  void JoinACluster() {
+    const StoreBatch batch{{PutMeta{"n/identity", "x"}}};
+    ASSERT_TRUE(store_.Write({&batch}, Durability::kSynced).ok());
+  }
+  static std::string AtLevel(char level) {
+    return std::string{4, level, 0, 0, 0} + Identity(0).substr(1);
+  }
+  absl::Status Claim(const char* node, EarlierLevel earlier = EarlierLevel::kRefuse) {
+    return ClaimDisk(store_, NodeId(node), AzId("a"), Incarnation(9), earlier).status();
   }
 
   MemorySegmentStore store_;
 };
 
-TEST_F(DiskFormatTest, RisesWhenItsOwnNodeOpensAnEarlierFolder) {
-  Store(1);
-  EXPECT_FALSE(Claim("n2").ok());
-  EXPECT_EQ(Stored(), Identity(1));
+TEST_F(DiskFormatTest, AnEarlierLevelRisesOnlyOnRequestAndForItsOwnNode) {
+  JoinACluster();
+  for (const std::string& earlier : {Identity(1), Identity(2), Identity(3), AtLevel(2)}) {
+    const StoreBatch batch{{PutMeta{"h/disk", earlier}}};
+    ASSERT_TRUE(store_.Write({&batch}, Durability::kSynced).ok());
+    EXPECT_THAT(std::string(Claim("n1").message()), testing::HasSubstr("hexad upgrade --finish"));
+    EXPECT_FALSE(Claim("n2", EarlierLevel::kRaise).ok());
+    EXPECT_EQ(Stored(), earlier);
+    EXPECT_TRUE(Claim("n1", EarlierLevel::kRaise).ok());
+    EXPECT_EQ(Stored(), AtLevel(3));
+  }
+}
+
+// 0.3.0 gives a new directory level 1, and raises it only in a cluster.
+TEST_F(DiskFormatTest, ANodeThatNeverJoinedAClusterRisesByItself) {
+  Store(3);
   EXPECT_TRUE(Claim("n1").ok());
-  EXPECT_EQ(Stored(), Identity(3));
+  EXPECT_EQ(Stored(), AtLevel(3));
 }
 
 TEST_F(DiskFormatTest, RefusesALaterFolder) {
@@ -52,9 +71,9 @@ TEST_F(DiskFormatTest, RefusesALaterFolder) {
 
 TEST_F(DiskFormatTest, RefusesALevelThatTheReleaseDoesNotSpeak) {
   ASSERT_TRUE(WriteIdentity(store_, {NodeId("n1"), AzId("a"), Incarnation(5), 9}).ok());
-  const std::string stored = BytesOfHex("0409000000").value() + Identity(0).substr(1);
+  const std::string stored = AtLevel(9);
   EXPECT_EQ(Stored(), stored);
-  EXPECT_THAT(std::string(Claim("n1").message()),
+  EXPECT_THAT(std::string(Claim("n1", EarlierLevel::kRaise).message()),
               testing::ContainsRegex("is at level 9, and Hexad .* install the newer release"));
   EXPECT_EQ(Stored(), stored);
 

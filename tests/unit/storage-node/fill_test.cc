@@ -307,7 +307,6 @@ TEST_F(FillTest, AfterALostQuorumAHalfFilledDiskStartsAnewFromADamagedSurvivor) 
 }
 
 TEST_F(FillTest, AfterALostQuorumATimeoutOfTheIntactSurvivorLosesNoPage) {
-  joining().options.level = kBoundedSpaceLevel;
   ASSERT_TRUE(joining().Start().ok());
   for (const VersionPlace& at : node(0).store.VersionPlaces()) {
     if (at.page == PageNo(0)) node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn);
@@ -389,23 +388,21 @@ TEST_F(FillTest, DoesNotWaitForAMinorityCloneThatCannotBeCopied) {
 }
 
 TEST_F(FillTest, AfterALostQuorumACorruptTimelineIsLeftOutAndNeverCreatedEmpty) {
-  const VersionPlace at = node(0).store.VersionPlaces().front();
-  ASSERT_TRUE(node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn));
+  // A hole could stand in for a page, but not for log.
+  ASSERT_TRUE(node(0).store.CorruptBoxcar(node(0).pg, node(0).timeline, kCoalesced.Next()));
   FillFromSurvivors(1);
   ASSERT_TRUE(joining().Start().ok());
   joining().Tick();
   const quorum::SegmentReport report = joining().core->Report(joining().now, true).segments.at(0);
   EXPECT_EQ(report.timelines, 0u);
-  EXPECT_THAT(report.rebuild.trouble, testing::HasSubstr("corrupt"));
+  EXPECT_THAT(report.rebuild.trouble, testing::HasSubstr("cannot be copied: log after LSN 120"));
   quorum::CreateSegment create = joining().Create();
   create.to = To(EpochId::Root());
   create.membership = membership_;
   EXPECT_EQ(Reason(joining().Ask(create)), RefusalReason::kOverloaded);
 }
 
-TEST_F(FillTest, AtLevel3ALostQuorumCostsOnlyTheCorruptPage) {
-  joining().options.level = kBoundedSpaceLevel;
-  ASSERT_TRUE(joining().Start().ok());
+TEST_F(FillTest, ALostQuorumCostsOnlyTheCorruptPage) {
   for (const VersionPlace& at : node(0).store.VersionPlaces()) {
     if (at.page == PageNo(3)) node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn);
   }

@@ -205,17 +205,17 @@ TEST_F(NodeHostTest, RegistersComeInPages) {
   EXPECT_EQ(page("name/b"), "");
 }
 
-TEST_F(NodeHostTest, ACallerOfAnotherProtocolIsRefused) {
+TEST_F(NodeHostTest, ACallerOfAnotherLevelIsRefused) {
   const auto node = StartOrDie(options_);
   grpc::ChannelArguments arguments;
-  arguments.SetUserAgentPrefix("hexad/99.1.0 protocol/99");
+  arguments.SetUserAgentPrefix("hexad/99.1.0 levels/99-99");
   const auto stub = v1::NodeService::NewStub(grpc::CreateCustomChannel(
       "127.0.0.1:" + std::to_string(node->port()), grpc::InsecureChannelCredentials(), arguments));
   grpc::ClientContext context;
   v1::NodeDescription answer;
   const grpc::Status status = stub->Describe(&context, v1::DescribeRequest(), &answer);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("the caller is Hexad 99.1.0 (protocol 99)"));
+  EXPECT_THAT(status.error_message(), HasSubstr("the caller is Hexad 99.1.0 (level 99)"));
 }
 
 TEST_F(NodeHostTest, RaisesItsLevelOnlyForItsClusterAndWithinItsRelease) {

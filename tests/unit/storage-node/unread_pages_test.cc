@@ -21,7 +21,6 @@ class UnreadPagesTest : public RebuildPg {
   };
 
   UnreadPagesTest() {
-    for (int i = 0; i <= kMember; ++i) node(i).options.level = kBoundedSpaceLevel;
     CreateVolume();
     CoalesceAll();
     writers_[kParent] = {path_, last_};
@@ -113,13 +112,9 @@ TEST_F(UnreadPagesTest, FreesWhatTheCloneHasClearedOrTruncatedOnceThatHasExpired
   EXPECT_EQ(Read(kChild, 4), "");
 }
 
-TEST_F(UnreadPagesTest, FreesNothingOfALiveParentOrBelowLevel3) {
+TEST_F(UnreadPagesTest, FreesNothingOfALiveParent) {
   Write(kChild, RecordKind::kNewPage, 1);
   Expire(kChild);
-  EXPECT_THAT(Freed(), IsEmpty());
-  member().options.level = 2;
-  Crash();
-  Drop(kParent);
   EXPECT_THAT(Freed(), IsEmpty());
 }
 

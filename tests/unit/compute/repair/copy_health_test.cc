@@ -38,7 +38,6 @@ class CopyHealthTest : public ::testing::Test {
       disk.az = view_.nodes[Node(n)] = AzId(std::to_string((n - 1) / 2));
       disk.incarnation = Incarnation(n);
       disk.cluster = view_.cluster;
-      disk.can_repair = disk.can_rebuild = true;
       view_.founders.push_back({disk.node, disk.az, disk.incarnation});
       segment.membership.members.push_back({disk.node, disk.az, disk.incarnation});
     }
@@ -93,8 +92,6 @@ TEST_F(CopyHealthTest, AMissedCloneIsRebuiltAndDoesNotTaintItsParent) {
   EXPECT_EQ(States(kClone), ".....M");
   EXPECT_EQ(AssessHealth(view_).PgsNotWhole(), 1U);
   EXPECT_THAT(StepsAt(0), ElementsAre("PG 1: n6 rebuilds 1 copy"));
-  Disk(6).can_rebuild = false;
-  EXPECT_THAT(StepsAt(0), IsEmpty());
 }
 
 TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnAWriteQuorumOfEveryPg) {

@@ -31,7 +31,6 @@ class Quarantine : public testing::Test {
       disk.az = view_.nodes[Id(n)] = AzId(std::to_string((n - 1) / 2));
       disk.incarnation = Incarnation(n);
       disk.cluster = view_.cluster;
-      disk.can_repair = disk.can_rebuild = true;
       disk.quarantined = n == 4;
       view_.founders.push_back({disk.node, disk.az, disk.incarnation});
       segment.membership.members.push_back({disk.node, disk.az, disk.incarnation});

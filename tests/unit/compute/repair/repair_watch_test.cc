@@ -51,7 +51,6 @@ class RepairWatchTest : public ::testing::Test {
     disk.az = AzId(az);
     disk.incarnation = Incarnation(++disks_);
     disk.cluster = view_.cluster;
-    disk.can_repair = true;
   }
   // The new disk has joined and votes.
   void Wipe(int n) { AddNode(n, view_.nodes.at(N(n)).value()); }
@@ -280,6 +279,9 @@ TEST_F(RepairWatchTest, AnOutDiskLetsGoOnceTheMembershipIsInForce) {
   ASSERT_EQ(Steps<InstallStep>().size(), 6U);
   for (const InstallStep& step : Steps<InstallStep>()) EXPECT_FALSE(step.order.let_go);
   Install(moved);
+  const quorum::Voter seat = Steps<HealStep>().at(0).voter;
+  for (auto& [node, disk] : view_.reports) disk.voters = {seat};
+  Disk(7).seat = seat.seat;
   EXPECT_THAT(Lines(), ElementsAre("PG 1: n6 gives its data up under membership 4"));
   Segment(6).timelines = 0;
   Segment(6).copies.clear();
@@ -357,11 +359,8 @@ TEST_F(RepairWatchTest, OrdersMoveAWholeMember) {
   EXPECT_THAT(Steps<DecideStep>(), IsEmpty());
 }
 
-TEST_F(RepairWatchTest, NothingIsDecidedWithoutOrdersOrWithAnOldProgram) {
+TEST_F(RepairWatchTest, NothingIsDecidedWithoutOrders) {
   Wipe(6);
-  Disk(2).can_repair = false;
-  ExpectOnlyWaiting(Reason::kOldProgram);
-  Disk(2).can_repair = true;
   view_.orders.reset();
   ExpectOnlyWaiting(Reason::kNoOrders);
 }

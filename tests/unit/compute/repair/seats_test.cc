@@ -132,12 +132,6 @@ TEST_F(SeatsTest, TheRequestedNodeTakesTheSeatAndKeepsItAfterAWipe) {
   EXPECT_EQ(AcceptorsLeft(Health()), 6);
 }
 
-TEST_F(SeatsTest, NoSeatMovesWhileAVoterRunsAnOlderProgram) {
-  nodes_->edit_report = [](quorum::DiskReport& disk) { disk.can_rebuild = disk.node != N(4); };
-  Order(1, {.drained = true});
-  EXPECT_EQ(Holder(1), N(1));
-}
-
 TEST_F(SeatsTest, AFormerHolderIsNotCounted) {
   nodes_->Hang({1, 6});
   ASSERT_TRUE(Move(Entry(1, 7)).ok());

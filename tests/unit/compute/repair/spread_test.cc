@@ -41,7 +41,6 @@ class SpreadTest : public ::testing::Test {
     disk.az = view_.nodes[Id(n)] = AzId(std::string(1, az));
     disk.incarnation = Incarnation(n);
     disk.cluster = view_.cluster;
-    disk.can_repair = true;
     order_.nodes.insert(Id(n));
   }
   void AddPg(int first_in_c, int second_in_c) {
@@ -75,6 +74,10 @@ class SpreadTest : public ::testing::Test {
     std::vector<Kind> kinds;
     for (const RepairStep& step : Plan().steps) {
       if (const auto* spread = std::get_if<SpreadStep>(&step)) view_.spread = spread->next;
+      if (const auto* heal = std::get_if<HealStep>(&step)) {
+        for (auto& [node, disk] : view_.reports) quorum::MergeVoters(disk.voters, {heal->voter});
+        view_.reports.at(heal->voter.holder()).seat = heal->voter.seat;
+      }
       if (const auto* decide = std::get_if<DecideStep>(&step)) {
         Install(decide->next);
         kinds.push_back(decide->kind);
