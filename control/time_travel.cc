@@ -9,7 +9,6 @@
 #include "control/admin_client.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
-#include "control/mount_flush.h"
 #include "control/node_clocks.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
@@ -147,12 +146,7 @@ absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volum
 }
 
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
-                                        const v1::CloneVolumeRequest& request) {
-  MountFlush flush;
-  if (!request.has_target()) {
-    ASSIGN_OR_RETURN(auto flushed, FlushMount(cluster, request.volume()));
-    flush = std::move(flushed);
-  }
+                                        const v1::CloneVolumeRequest& request, MountFlush flush) {
   // Where nobody can tell, cloning says why.
   const bool has_files =
       flush.vdl.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);

@@ -9,7 +9,6 @@
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
 #include "control/cluster.h"
-#include "control/mount_flush.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::control {
@@ -29,14 +28,21 @@ absl::Status PauseExpiry(const Cluster& cluster, const std::string& volume);
 absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
                           const quorum::Retention& retention, bool may_be_mounted = false);
 
+struct MountFlush {
+  std::optional<Lsn> vdl = std::nullopt;  // covers the mount's writes; nothing if none was flushed
+  std::string skipped = {};               // describes a mount that may still hold unsynced writes
+};
+
 struct CloneResult {
   v1::CloneVolumeAnswer answer;  // has a volume only if the compute opened the clone
   bool holds_files = false;
   std::optional<MountFlush> flush = std::nullopt;  // for files, if the request has no target
 };
-// A running compute also opens the clone, unless it holds files.
+// A running compute also opens the clone, unless it holds files. For a request without a target,
+// the caller first flushes the volume's mount.
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
-                                        const v1::CloneVolumeRequest& request);
+                                        const v1::CloneVolumeRequest& request,
+                                        MountFlush flush = {});
 
 // The volume is, or was, mounted: its first page begins a file system.
 absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volume);

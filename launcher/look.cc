@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "control/status/server_picture.h"
 #include "launcher/dynamodb/tables_status.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
@@ -73,6 +74,7 @@ control::ClusterStatus CollectStatus(const LocalCluster& local, const CollectOpt
   for (const Mount& mount : mounts) remote.known_writers[mount.name] = mount.name;
 
   control::ClusterStatus picture = control::CollectStatus(local.cluster(), remote);
+  control::AddServersOnHosts(picture);
   picture.faults = FaultsOf(local.dir());
   picture.test_cluster = record.faults;
   for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;

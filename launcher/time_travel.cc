@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/mount_flush.h"
 #include "control/servers/server_wait.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
@@ -76,7 +77,11 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
 
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
                                                  const v1::CloneVolumeRequest& request) {
-  auto clone = control::CloneVolume(launcher.cluster(), request);
+  control::MountFlush flush;
+  if (!request.has_target()) {
+    ASSIGN_OR_RETURN(flush, control::FlushMount(launcher.cluster(), request.volume()));
+  }
+  auto clone = control::CloneVolume(launcher.cluster(), request, std::move(flush));
   if (!clone.ok()) return clone.status();
   if (!clone->holds_files) {
     RETURN_IF_ERROR(Remember(launcher, request.name(), true));

@@ -268,8 +268,11 @@ absl::Status RunLocalSupervisor(const Session& session, const launcher::Supervis
 absl::Status RunSupervisor(const Session& session, ServeOptions options) {
   options.host.is_clone = !options.clone.empty();
   const std::string& volume = options.host.is_clone ? options.clone : options.local.volume;
+  const launcher::LauncherOptions own = session.LauncherOptions();
+  const control::Progress progress{own.say, own.interrupted};
+  options.host.bin_dir = own.bin_dir;
   if (volume.empty() && !options.host.topology.empty())
-    return launcher::RunCloneManager(options.host, options.clone_unit, session.LauncherOptions());
+    return launcher::RunCloneManager(options.host, options.clone_unit, progress);
   RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   options.host.volume = volume;
   const bool is_local = options.host.topology.empty();
@@ -277,7 +280,7 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
       CheckMayServe,
       ServedVolume{volume, is_local ? session.dir : options.host.topology, options.host.tls_dir});
   absl::Status done = is_local ? RunLocalSupervisor(session, options.local, options.replica)
-                               : launcher::RunCandidate(options.host, session.LauncherOptions());
+                               : launcher::RunCandidate(options.host, progress);
   if (done.ok() && session.json) session.Print({{"volume", volume}});
   return done;
 }

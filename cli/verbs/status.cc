@@ -18,6 +18,7 @@
 #include "control/status/catch_up.h"
 #include "control/status/discovery.h"
 #include "control/status/picture.h"
+#include "control/status/server_picture.h"
 #include "launcher/look.h"
 #include "proto/tls/certificate.h"
 
@@ -113,8 +114,9 @@ absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
     return process::WrongUsage({absl::StrCat("no node ", node, " in ", cluster->spec().source), "",
                                 "pass the id of a [[node]] of the cluster file"});
   }
-  const control::CatchUp result = control::AwaitCatchUp(
-      *cluster, node, process::Millis(*timeout_ms), VolumesWithStandbys(session, flags));
+  const control::CatchUp result =
+      control::AwaitCatchUp(*cluster, node, process::Millis(*timeout_ms),
+                            VolumesWithStandbys(session, flags), control::AddServersOnHosts);
   if (session.json) session.Print({{"caught_up", result.status.ok()}, {"formed", result.formed}});
   if (!result.status.ok()) return result.status;
   if (!result.formed) {

@@ -7,14 +7,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/servers/server_spec.h"
 
 namespace hexad::process {
 class JsonValue;
 }  // namespace hexad::process
 
 namespace hexad::control {
-
-struct ServerSpec;
 
 inline constexpr size_t kMaxServedClones = 100;  // one manager's report lists them all
 

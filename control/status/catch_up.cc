@@ -152,7 +152,8 @@ std::vector<std::string> ServerObstacles(const ClusterStatus& cluster,
 }
 
 CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis timeout,
-                     const std::set<std::string>& need_standby) {
+                     const std::set<std::string>& need_standby,
+                     const std::function<void(ClusterStatus&)>& add_servers) {
   constexpr process::Millis kLookInterval{500};
   constexpr process::Millis kReportInterval{2'000};
   const Progress progress = cluster.progress();
@@ -165,7 +166,8 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis t
       cluster = DiscoverCluster(cluster.spec(), progress);
       answers = {};
     }
-    const ClusterStatus picture = CollectStatus(cluster, {.kept = &answers, .with_writers = false});
+    ClusterStatus picture = CollectStatus(cluster, {.kept = &answers, .with_writers = false});
+    add_servers(picture);
     CatchUp result{absl::OkStatus(), cluster.spec().formed};
     std::vector<std::string> obstacles = result.formed
                                              ? CatchUpObstacles(picture, node)

@@ -1,6 +1,7 @@
 // `hexad status --wait`: the gate between two steps of a rolling restart (docs/guides/upgrades.md).
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,8 +31,9 @@ struct CatchUp {
 
 // Looks until there is no obstacle, and at least once. Before the cluster is formed, a given `node`
 // only has to respond, because an orchestrator may wait for that before it forms the cluster.
-// Servers count only without a `node`.
+// Servers count only without a `node`. `add_servers` fills in their status.
 CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, process::Millis timeout,
-                     const std::set<std::string>& need_standby);
+                     const std::set<std::string>& need_standby,
+                     const std::function<void(ClusterStatus&)>& add_servers);
 
 }  // namespace hexad::control

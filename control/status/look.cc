@@ -12,7 +12,6 @@
 #include "control/mount_client.h"
 #include "control/status/node_answers.h"
 #include "control/status/repair_picture.h"
-#include "control/status/server_picture.h"
 #include "control/status/slow_nodes.h"
 #include "control/status/space_usage.h"
 #include "control/status/unhealthy_copies.h"
@@ -414,11 +413,7 @@ ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& option
     AddMounts(cluster, options, picture, times);
     AddWriters(cluster, options, picture, times);
   }
-  for (VolumePicture& volume : picture.volumes) {
-    if (!answers.servers.contains(volume.name)) continue;
-    AddServerOnHosts(answers.servers.at(volume.name), CandidatesOf(picture.callers, volume.name),
-                     volume);
-  }
+  picture.server_specs = answers.servers;
   picture.jobs = answers.jobs;
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);

@@ -25,6 +25,7 @@
 #include "control/jobs/job.h"
 #include "control/processes.h"
 #include "control/servers/replica_status.h"
+#include "control/servers/server_spec.h"
 #include "control/servers/server_state.h"
 #include "process/messages/explain.h"
 #include "proto/caller.h"
@@ -349,10 +350,11 @@ struct ClusterStatus {
   bool test_cluster = false;  // made with --faults: its links and disks can be hurt
   bool on_hosts = false;  // no supervisor: there are no pids, and a process is up if it responds
   std::vector<RepairWait> waits = {};
-  compute::ClusterHealth health = {};                // the only source of quorum counts
-  std::string servers_error = {};                    // why the servers on hosts are unknown
-  bool names_checked = false;                        // `health` knows which timelines are live
-  std::optional<compute::SpreadStatus> spread = {};  // absent: the orders cannot be read
+  compute::ClusterHealth health = {};                   // the only source of quorum counts
+  std::map<std::string, ServerSpec> server_specs = {};  // on hosts, by volume
+  std::string servers_error = {};                       // why the servers on hosts are unknown
+  bool names_checked = false;                           // `health` knows which timelines are live
+  std::optional<compute::SpreadStatus> spread = {};     // absent: the orders cannot be read
   bool lopsided = false;  // spreading would at least double some node's segments
   std::vector<UnhealthyCopy> unhealthy = {};
   std::vector<proto::Caller> callers = {};

@@ -106,4 +106,12 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<ServerReport>& c
   if (is_paused) volume.server_address = candidates.front().Address(spec.port);
 }
 
+void AddServersOnHosts(ClusterStatus& cluster) {
+  for (VolumePicture& volume : cluster.volumes) {
+    const auto found = cluster.server_specs.find(volume.name);
+    if (found != cluster.server_specs.end())
+      AddServerOnHosts(found->second, CandidatesOf(cluster.callers, volume.name), volume);
+  }
+}
+
 }  // namespace hexad::control

@@ -20,5 +20,7 @@ servers::ServerView ViewOnHosts(const std::string& volume, const ServerSpec& spe
 // REQUIRES: `volume` has its name and epoch.
 void AddServerOnHosts(const ServerSpec& spec, const std::vector<servers::ServerReport>& candidates,
                       VolumePicture& volume);
+// Completes what control::CollectStatus returns.
+void AddServersOnHosts(ClusterStatus& cluster);
 
 }  // namespace hexad::control

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "launcher/machine/listening_ports.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -64,11 +65,6 @@ absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder);
 std::vector<int> ExtraPortBlocks(const std::string& folder);
 // Renews their claims. Returns those that belong to another cluster, and removes them from the list.
 std::vector<int> KeepExtraPortBlocks(const std::string& folder);
-
-// Nobody listens on 127.0.0.1:port.
-bool PortIsFree(int port);
-// "pid 4711 (/usr/sbin/nginx)" for whoever listens on the port, as far as this user may see.
-std::string WhoListensOn(int port);
 
 using topology::HostPort;
 using topology::ParseAddress;

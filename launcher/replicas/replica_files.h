@@ -9,33 +9,13 @@
 #include "absl/status/status.h"
 #include "control/status/picture.h"
 #include "launcher/replicas/replica_id.h"
+#include "launcher/replicas/replica_report.h"
 #include "launcher/server_files.h"
 
 namespace hexad::launcher {
 
 // Nothing unless the volume's server is meant to have that replica.
 std::optional<ReplicaId> FindReplica(const ClusterDir& dir, const std::string& name);
-
-// Times are of the machine's monotonic clock.
-struct ReplicaReport {
-  pid_t supervisor = 0;
-  int64_t written_at_ms = 0;
-  std::string state = {};  // as in control::ReplicaStatus
-  uint64_t restarts = 0;
-  process::Problem problem = {};
-  int64_t failed_at_ms = 0;  // when it last became clear that waiting will not solve the problem
-  // Of its server, if it has one.
-  uint64_t generation = 0;
-  int port = 0;
-  ProcessIdentity process = {};
-  std::optional<uint64_t> lag_us = {};  // an upper bound, at the last sample
-  std::optional<int64_t> base_taken_at_ms = {};
-  std::optional<uint64_t> local_bytes = {};
-  uint64_t base_moves = 0;
-
-  bool is_routed() const { return state == "streaming"; }
-  bool is_alive() const { return StateOf(process) != ProcessState::kDown; }
-};
 
 absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
                                const ReplicaReport& report);

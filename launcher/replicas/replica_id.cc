@@ -19,10 +19,6 @@ std::string ReplicaFile(const ClusterDir& dir, const ReplicaId& replica, const c
 
 }  // namespace
 
-std::string ReplicaName(const std::string& volume, int index) {
-  return absl::StrCat(volume, ".", index);
-}
-
 std::string ReplicaId::supervisor() const {
   return SupervisorName(volume, absl::StrCat(kReplicaPrefix, index));
 }

@@ -6,11 +6,9 @@
 
 #include "absl/status/status.h"
 #include "launcher/cluster_dir.h"
+#include "launcher/replicas/replica_report.h"
 
 namespace hexad::launcher {
-
-// VOLUME.N, which no volume can be called.
-std::string ReplicaName(const std::string& volume, int index);
 
 struct ReplicaId {
   std::string volume;

@@ -103,7 +103,7 @@ class BranchReaper {
       if (caller.idle_ms < control::kCandidateSilentAfterMs) facts[caller.volume].has_client = true;
     }
     const compute::ClusterHealth health = AssessHealth(compute::ClusterSurvey(nodes_).Take());
-    const VolumeReaders readers = VolumeReaders::Find(cluster(), jobs_.dir());
+    const VolumeReaders readers = VolumeReaders::Find(cluster(), ReadersIn(jobs_.dir()));
     for (const VolumeEntry& branch : branches) {
       facts[branch.name].readers = GuardStateOf(readers.CheckNone(branch));
       facts[branch.name].has_client |=

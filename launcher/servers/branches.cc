@@ -68,7 +68,8 @@ absl::Status CheckMayReset(const Launcher& launcher, const compute::VolumeEntry&
                              process::Command(job.id.StopWords())});
   }
   GuardChecks checks;
-  checks.readers = VolumeReaders::Find(launcher.cluster(), &launcher.dir()).CheckNone(volume);
+  checks.readers =
+      VolumeReaders::Find(launcher.cluster(), ReadersIn(&launcher.dir())).CheckNone(volume);
   return RefuseIfGuarded(what, checks, overrides);
 }
 

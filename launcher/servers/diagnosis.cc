@@ -11,8 +11,8 @@
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/server_status.h"
+#include "launcher/servers/local_server.h"
 #include "launcher/servers/postgres/inspection.h"
-#include "launcher/servers/server_process.h"
 #include "launcher/servers/shards/shard_role.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
@@ -163,7 +163,7 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
       AddPostgresFindings(dir, serving, diagnosis);
     if (!server->spec.shard.exists()) continue;
     const RunningServer shard{volume, server->spec, absl::StrCat("127.0.0.1:", server->spec.port)};
-    if (const auto demoted = FindDemotedShard(volume, AccessToShard(dir, shard)))
+    if (const auto demoted = FindDemotedShard(volume, AccessToShard(dir.secrets_folder(), shard)))
       diagnosis.problems.push_back(*demoted);
   }
   return diagnosis;

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "launcher/cluster_dir.h"
 #include "process/unique_fd.h"
 
 namespace hexad::launcher {
@@ -36,10 +35,5 @@ class FileLock {
   std::string path_;
   process::UniqueFd fd_;
 };
-
-// Only its holder may start the volume's server. Candidates on one machine share a port and files.
-inline FileLock StartLock(const ClusterDir& dir, const std::string& volume) {
-  return FileLock(dir.server_folder(volume) + "/start.lock");
-}
 
 }  // namespace hexad::launcher

@@ -9,8 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "launcher/local_cluster.h"
-#include "launcher/server_files.h"
+#include "launcher/machine/process.h"
 #include "launcher/servers/postgres/wal_watch.h"
 #include "quorum/base/types.h"
 #include "servers/engines/engine.h"
@@ -22,22 +21,9 @@
 namespace hexad::launcher {
 
 absl::Status CheckInstalled(const Engine& engine, const std::vector<std::string>& program_dirs);
-absl::Status CheckServerPortFree(const SavedServer& server);
 // Empties the server's temporary directory, and creates the account and the mount points that
 // root's servers use.
 absl::Status PrepareServerDirectories(const Serving& serving);
-// Without the options.
-Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server);
-
-// Returns the mount, without waiting for it. REQUIRES: the start lock, and the volume is not mounted.
-absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
-                                            const std::string& candidate);
-
-// Mounts the volume, fencing any writer, and runs this Serving::task to its end.
-// REQUIRES: the server is stopped.
-absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
-                           const std::string& task);
-
 struct MountFiles {
   std::string log;
   std::string epoch;

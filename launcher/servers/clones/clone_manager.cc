@@ -16,7 +16,6 @@
 #include "absl/strings/str_cat.h"
 #include "control/servers/candidate_watch.h"
 #include "control/servers/manager_report.h"
-#include "launcher/plan_cluster.h"
 #include "launcher/servers/clones/candidate_starter.h"
 #include "launcher/servers/clones/clone_link.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
@@ -24,6 +23,7 @@
 #include "launcher/servers/supervisor_times.h"
 #include "process/sockets.h"
 #include "process/status_macros.h"
+#include "quorum/sets/membership.h"
 
 namespace hexad::launcher {
 namespace {
@@ -31,9 +31,9 @@ namespace {
 class CloneManager {
  public:
   CloneManager(CandidateOptions options, const std::string& unit, control::Connections nodes,
-               CandidateMetrics& metrics, LauncherOptions launcher)
+               CandidateMetrics& metrics, control::Progress progress)
       : options_(std::move(options)),
-        launcher_(std::move(launcher)),
+        progress_(std::move(progress)),
         nodes_(std::move(nodes)),
         metrics_(metrics),
         starter_(unit) {}
@@ -44,7 +44,7 @@ class CloneManager {
     const process::UniqueFd socket = process::BindUnix(path, {.type = SOCK_SEQPACKET});
     if (!socket.is_open() || chmod(path.c_str(), 0600) != 0 || listen(socket.get(), SOMAXCONN) != 0)
       return absl::ErrnoToStatus(errno, "cannot listen on " + path);
-    while (!launcher_.interrupted()) {
+    while (!progress_.interrupted()) {
       starter_.ReapChildren();
       PollRegisters();
       ServeCandidates(socket.get());
@@ -84,7 +84,7 @@ class CloneManager {
   void Log(const absl::Status& status) const {
     if (status.ok()) return;
     const process::Problem story = process::ProblemOf(status);
-    launcher_.say(
+    progress_.say(
         absl::StrCat("hexad serve: ", story.what, story.why.empty() ? "" : ": ", story.why));
   }
 
@@ -122,7 +122,7 @@ class CloneManager {
   void NoteReady() {
     if (listed_ == nullptr) {
       listed_ = &metrics_.server().Gauge("hexad_clones_listed", "Clones that are served or paused");
-      launcher_.say("hexad serve: the clone manager on " + options_.advertise + " is ready");
+      progress_.say("hexad serve: the clone manager on " + options_.advertise + " is ready");
     }
     listed_->Set(static_cast<double>(clones_.size()));
   }
@@ -131,7 +131,7 @@ class CloneManager {
     std::erase_if(specs, [this](const auto& entry) {
       const auto& [volume, spec] = entry;
       return spec.clone_id == 0 || spec.stopped || policy_.IsOrigin(volume) ||
-             !CheckVolumeName(volume).ok();
+             !quorum::CheckVolumeName(volume).ok();
     });
     std::erase_if(clones_, [&](const auto& entry) {
       const auto found = specs.find(entry.first);
@@ -261,7 +261,7 @@ class CloneManager {
   }
 
   const CandidateOptions options_;
-  const LauncherOptions launcher_;
+  const control::Progress progress_;
   const control::Connections nodes_;
   CandidateMetrics& metrics_;
   CandidateStarter starter_;
@@ -282,11 +282,11 @@ class CloneManager {
 }  // namespace
 
 absl::Status RunCloneManager(CandidateOptions options, const std::string& unit,
-                             const LauncherOptions& launcher) {
+                             const control::Progress& progress) {
   RETURN_IF_ERROR(CheckCandidateOptions(options));
   ASSIGN_OR_RETURN(const HostProcess host, StartHostProcess(options));
   ASSIGN_OR_RETURN(const auto metrics, CandidateMetrics::Start(options.metrics));
-  return CloneManager(std::move(options), unit, host.nodes, *metrics, launcher).Run();
+  return CloneManager(std::move(options), unit, host.nodes, *metrics, progress).Run();
 }
 
 }  // namespace hexad::launcher

@@ -9,13 +9,13 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "launcher/launcher.h"
+#include "control/cluster.h"
 #include "launcher/servers/hosts/candidate_options.h"
 
 namespace hexad::launcher {
 
 // Until it is interrupted. `unit` is as for CandidateStarter.
 absl::Status RunCloneManager(CandidateOptions options, const std::string& unit,
-                             const LauncherOptions& launcher);
+                             const control::Progress& progress);
 
 }  // namespace hexad::launcher

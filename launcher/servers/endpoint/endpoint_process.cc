@@ -20,6 +20,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/replicas/replica_files.h"
 #include "launcher/servers/endpoint/dynamodb_route.h"
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
@@ -37,6 +38,14 @@
 
 namespace hexad::launcher {
 namespace {
+
+void AddReplicaMetrics(const ClusterDir& dir, const std::string& volume,
+                       metrics::MetricsServer::Families& families) {
+  const auto server = LoadServer(dir, volume);
+  if (!server.ok() || server->spec.stopped || IsPaused(dir, volume)) return;
+  for (ReplicaId id{volume, 1}; id.index <= server->spec.endpoint.replicas; ++id.index)
+    AddReplicaSamples(volume, StatusOfReplica(id, LoadReplicaReport(dir, id)), families);
+}
 
 constexpr int kEndpointTickMs = 250;
 constexpr process::Millis kRescanInterval{5'000};  // commands tell it about their changes at once

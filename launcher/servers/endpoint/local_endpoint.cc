@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
-#include "launcher/servers/server_process.h"
+#include "launcher/servers/local_server.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
 #include "process/status_macros.h"

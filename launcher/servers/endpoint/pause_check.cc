@@ -11,7 +11,6 @@
 #include "control/cluster.h"
 #include "control/jobs/job_registers.h"
 #include "launcher/servers/endpoint/mysql_pause_check.h"
-#include "launcher/servers/guard_checks.h"
 #include "process/log_line.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
@@ -143,7 +142,7 @@ absl::StatusOr<bool> IsDueToExpire(const control::Connections& cluster, const Id
   ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
   const control::Cluster asked(cluster, std::make_shared<control::AdminClient>(cluster), {});
   BranchExpiry::Facts facts;
-  facts.readers = GuardStateOf(VolumeReaders::Find(asked, server.dir).CheckNone(branch));
+  facts.readers = GuardStateOf(VolumeReaders::Find(asked, server.local_readers).CheckNone(branch));
   for (const control::JobStatus& job : jobs) facts.has_job |= job.id.volume == branch.name;
   for (const compute::VolumeEntry& volume : volumes)
     facts.has_child |= volume.policy.IsCloneOf(branch.name, branch.policy);

@@ -10,12 +10,11 @@
 
 #include "absl/status/status.h"
 #include "control/connections.h"
+#include "launcher/servers/volume_readers.h"
 #include "quorum/base/instant.h"
 #include "servers/replicas/replication.h"
 
 namespace hexad::launcher {
-
-class ClusterDir;
 
 struct IdleServer {
   std::string engine;
@@ -23,7 +22,7 @@ struct IdleServer {
   pid_t pid = 0;             // of its main process, on this machine
   Duration unused_for = {};  // EndpointState::unused_for
   bool is_on_host = false;
-  const ClusterDir* dir = nullptr;  // of a local cluster
+  LocalReaders local_readers = {};
   // It has its parent's addresses, and must still expire. So only their open connections count.
   bool is_clone = false;
   std::vector<PrimaryAccess> logins = {};  // at least one; tried until the server accepts one

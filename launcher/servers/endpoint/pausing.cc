@@ -8,6 +8,7 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/endpoint/pause_check.h"
+#include "launcher/servers/guard_checks.h"
 #include "launcher/servers/replicas/primary_access.h"
 #include "launcher/servers/server_specs.h"
 #include "process/status_macros.h"
@@ -44,7 +45,7 @@ absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& 
                   .volume = server.volume,
                   .pid = pid,
                   .unused_for = unused_for,
-                  .dir = &dir};
+                  .local_readers = ReadersIn(&dir)};
   const std::string recipe_dir = dir.server_folder(server.volume) + "/recipe";
   std::string timeline;
   std::ifstream(recipe_dir + "/lineage") >> timeline >> std::boolalpha >> idle.is_clone;

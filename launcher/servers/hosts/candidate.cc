@@ -54,10 +54,10 @@ std::string ReadAllServerSecrets(const CandidateOptions& options) {
 
 class HostSite final : public servers::ServerSite {
  public:
-  HostSite(CandidateOptions options, LauncherOptions launcher, control::Connections nodes,
+  HostSite(CandidateOptions options, control::Progress progress, control::Connections nodes,
            CandidateMetrics& metrics, CloneLink* clone, ServicePort* service)
       : options_(std::move(options)),
-        launcher_(std::move(launcher)),
+        progress_(std::move(progress)),
         nodes_(std::move(nodes)),
         metrics_(metrics),
         clone_(clone),
@@ -80,7 +80,7 @@ class HostSite final : public servers::ServerSite {
   };
 
   void Log(const std::string& line) const {
-    launcher_.say(
+    progress_.say(
         absl::StrCat("hexad serve", options_.is_clone ? " " + options_.volume : "", ": ", line));
   }
   void Log(const process::Problem& story) const {
@@ -351,7 +351,7 @@ class HostSite final : public servers::ServerSite {
   }
 
   const CandidateOptions options_;
-  const LauncherOptions launcher_;
+  const control::Progress progress_;
   const control::Connections nodes_;
   CandidateMetrics& metrics_;
   prometheus::Counter& failures_ = metrics_.Failures(options_.volume);
@@ -359,8 +359,8 @@ class HostSite final : public servers::ServerSite {
   ServicePort* const service_;  // may be null
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
   control::ClusterFileWatch cluster_file_{nodes_};
-  LogRelay log_{MountFilesOf(options_).log, launcher_.say};
-  HostEndpoint endpoint_{options_, nodes_, launcher_.say};
+  LogRelay log_{MountFilesOf(options_).log, progress_.say};
+  HostEndpoint endpoint_{options_, nodes_, progress_.say};
   HostCheck check_{options_, nodes_};
   HostCheck::Result checked_;
   LeaseReturn lease_return_;
@@ -381,8 +381,7 @@ class HostSite final : public servers::ServerSite {
 
 }  // namespace
 
-absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launcher) {
-  options.bin_dir = launcher.bin_dir;
+absl::Status RunCandidate(CandidateOptions options, const control::Progress& progress) {
   std::optional<CloneLink> clone;
   if (options.is_clone) options.state_dir = CloneDirectory(options.state_dir, options.volume);
   RETURN_IF_ERROR(CheckCandidateOptions(options));
@@ -397,9 +396,9 @@ absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launc
   if (options.forward_port != 0) {
     ASSIGN_OR_RETURN(service, ServicePort::Open(options, host.nodes));
   }
-  HostSite site(options, launcher, host.nodes, *metrics, clone ? &*clone : nullptr, service.get());
+  HostSite site(options, progress, host.nodes, *metrics, clone ? &*clone : nullptr, service.get());
   return servers::Supervisor(site, options.check, MonotonicMillis).Run([&] {
-    return launcher.interrupted() || (clone && clone->is_finished());
+    return progress.interrupted() || (clone && clone->is_finished());
   });
 }
 

@@ -4,12 +4,12 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "launcher/local_cluster.h"
+#include "control/cluster.h"
 #include "launcher/servers/hosts/candidate_options.h"
 
 namespace hexad::launcher {
 
 // Runs until it is interrupted, and then stops its server.
-absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launcher);
+absl::Status RunCandidate(CandidateOptions options, const control::Progress& progress);
 
 }  // namespace hexad::launcher

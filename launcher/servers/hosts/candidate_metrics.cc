@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "launcher/replicas/replica_id.h"
+#include "launcher/replicas/replica_report.h"
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/supervisor_times.h"

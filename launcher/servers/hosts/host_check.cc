@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/hosts/bundle.h"
 #include "launcher/machine/run_program.h"
 #include "launcher/servers/hosts/server_needs.h"
 #include "launcher/servers/hosts/standby_mount.h"
+#include "process/json/fields.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
 #include "servers/engines/serve_script.h"
@@ -38,9 +38,9 @@ absl::Status WriteHeartbeat(const std::string& state_dir) {
 
 // 0 without a bundle, as on Kubernetes.
 int InstalledBundleSerial(const std::string& cluster_file) {
-  const auto text =
-      process::ReadFile(std::filesystem::path(cluster_file).replace_filename(kManifestFile));
-  return text.ok() ? DecodeManifest(*text).value_or(Manifest()).serial : 0;
+  const auto manifest = std::filesystem::path(cluster_file).replace_filename("bundle.json");
+  const auto fields = [](process::JsonValue json, int& serial) { json.Field("serial", serial); };
+  return process::ReadJson(process::ReadFile(manifest).value_or(""), 0, fields).value_or(0);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "process/status_macros.h"
+#include "servers/commands/saved_server.h"
 #include "servers/engines/secret_store.h"
 
 namespace hexad::launcher {

@@ -14,6 +14,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/servers/users/server_filter.h"
 #include "process/status_macros.h"
+#include "servers/commands/saved_server.h"
 #include "servers/endpoint/sockets.h"
 
 namespace hexad::launcher {

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/servers/server_process.h"
+#include "launcher/servers/local_server.h"
 
 namespace hexad::launcher {
 

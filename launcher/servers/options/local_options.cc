@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/server_status.h"
+#include "launcher/servers/local_server.h"
 #include "launcher/servers/options/running_options.h"
-#include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "process/status_macros.h"
 #include "servers/commands/endpoint_change.h"

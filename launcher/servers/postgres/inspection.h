@@ -6,8 +6,8 @@
 #include <chrono>
 #include <future>
 
-#include "control/servers/candidates.h"
 #include "launcher/machine/process.h"
+#include "servers/core/server_report.h"
 #include "servers/engines/serve_script.h"
 
 namespace hexad::launcher {

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "control/servers/candidates.h"
 #include "launcher/servers/postgres/running_postgres.h"
+#include "servers/core/server_report.h"
 
 namespace hexad::launcher {
 

@@ -9,6 +9,7 @@
 #include "launcher/servers/supervisor_times.h"
 #include "process/status_macros.h"
 #include "servers/commands/endpoint_change.h"
+#include "servers/commands/saved_server.h"
 #include "servers/engines/server_secrets.h"
 
 namespace hexad::launcher {

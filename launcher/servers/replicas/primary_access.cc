@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "launcher/servers/server_process.h"
+#include "launcher/servers/local_server.h"
 #include "process/messages/explain.h"
 #include "process/messages/paste.h"
 #include "process/read_file.h"

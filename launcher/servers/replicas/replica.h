@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "launcher/servers/replicas/replica_run.h"
+#include "process/wait.h"
 
 namespace hexad::launcher {
 

@@ -1,6 +1,5 @@
 #include "launcher/servers/replicas/replica_metrics.h"
 
-#include "launcher/replicas/replica_files.h"
 #include "process/metrics/add_sample.h"
 
 namespace hexad::launcher {
@@ -20,14 +19,6 @@ void AddReplicaSamples(const std::string& volume, const control::ReplicaStatus& 
   add("local_bytes", "Disk space of its overlay", status.local_bytes);
   add("restarts_total", "Starts after its supervisor's first", status.restarts);
   add("base_moves_total", "Since its last start", status.base_moves);
-}
-
-void AddReplicaMetrics(const ClusterDir& dir, const std::string& volume,
-                       metrics::MetricsServer::Families& families) {
-  const auto server = LoadServer(dir, volume);
-  if (!server.ok() || server->spec.stopped || IsPaused(dir, volume)) return;
-  for (ReplicaId id{volume, 1}; id.index <= server->spec.endpoint.replicas; ++id.index)
-    AddReplicaSamples(volume, StatusOfReplica(id, LoadReplicaReport(dir, id)), families);
 }
 
 }  // namespace hexad::launcher

@@ -14,8 +14,9 @@
 
 #include "absl/status/statusor.h"
 #include "launcher/machine/process.h"
-#include "launcher/replicas/replica_files.h"
+#include "launcher/replicas/replica_report.h"
 #include "process/cache_settings.h"
+#include "process/messages/explain.h"
 #include "servers/replicas/replication.h"
 
 namespace hexad::endpoint {

@@ -10,13 +10,15 @@
 
 namespace hexad::launcher {
 
-absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard) {
+absl::StatusOr<PrimaryAccess> AccessToShard(const std::string& secrets_folder,
+                                            const RunningServer& shard) {
   const PrimaryAccess access{.host = ParseAddress(shard.address).value_or(HostPort()).BareHost(),
                              .port = shard.spec.port};
   if (!shard.password_file.empty())
     return WithHostLogin(access, std::filesystem::path(shard.password_file).parent_path());
-  ASSIGN_OR_RETURN(const auto options, SecretStore(dir.secrets_folder(), shard.volume)
-                                           .Reveal(*FindEngine("redis"), shard.spec.options));
+  ASSIGN_OR_RETURN(
+      const auto options,
+      SecretStore(secrets_folder, shard.volume).Reveal(*FindEngine("redis"), shard.spec.options));
   return WithRedisPassword({.volume = shard.volume, .primary = access, .server_options = options});
 }
 

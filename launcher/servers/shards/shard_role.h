@@ -5,16 +5,16 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/servers/candidates.h"
-#include "launcher/cluster_dir.h"
 #include "process/messages/explain.h"
 #include "servers/commands/server_request.h"
+#include "servers/core/server_report.h"
 #include "servers/engines/serve_script.h"
 #include "servers/replicas/replication.h"
 
 namespace hexad::launcher {
 
-absl::StatusOr<PrimaryAccess> AccessToShard(const ClusterDir& dir, const RunningServer& shard);
+absl::StatusOr<PrimaryAccess> AccessToShard(const std::string& secrets_folder,
+                                            const RunningServer& shard);
 
 // Nothing also if the shard does not say; the callers' other checks report that.
 std::optional<process::Problem> FindDemotedShard(const std::string& volume,

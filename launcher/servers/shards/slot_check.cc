@@ -53,7 +53,8 @@ absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServe
   std::set<std::set<std::string>> tables;
   bool has_moving_slot = false;
   for (const RunningServer& shard : shards) {
-    ASSIGN_OR_RETURN(const PrimaryAccess access, AccessToShard(launcher.dir(), shard));
+    ASSIGN_OR_RETURN(const PrimaryAccess access,
+                     AccessToShard(launcher.dir().secrets_folder(), shard));
     RedisSession session(access);
     absl::StatusOr<SlotView> view;
     const absl::Status waited = process::WaitUntil(

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "control/servers/candidates.h"
 #include "launcher/servers/postgres/wal_findings.h"
 #include "servers/engines/superuser.h"
 
