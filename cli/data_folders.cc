@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/machine/run_program.h"
+#include "process/machine/run_program.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
@@ -14,11 +14,11 @@ namespace {
 
 using launcher::ProcessNames;
 
-using FolderAnswer = launcher::ProgramResult;
+using FolderAnswer = process::ProgramResult;
 
 // What the storage node's program says of a folder.
 FolderAnswer Ask(const launcher::Launcher& launcher, std::string question, std::string folder) {
-  return launcher::RunProgram(
+  return process::RunProgram(
       {launcher.options().bin_dir + "/hexad-storage-node", std::move(question), std::move(folder)});
 }
 

@@ -5,12 +5,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
-#include "control/mount_flush.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "servers/hosts/mount_flush.h"
 
 namespace hexad::cli {
 namespace {
@@ -21,7 +21,7 @@ void WarnOfUnflushedWrites(absl::string_view why) {
 
 // Afterwards a reader sees everything that was written to the volume's mount.
 absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string& volume) {
-  ASSIGN_OR_RETURN(const auto flushed, control::FlushMount(cluster, volume));
+  ASSIGN_OR_RETURN(const auto flushed, servers::FlushMount(cluster, volume));
   if (!flushed.skipped.empty()) WarnOfUnflushedWrites(flushed.skipped);
   return absl::OkStatus();
 }

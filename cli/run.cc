@@ -86,10 +86,10 @@ std::string DescribeStray(const CLI::App* at, const std::vector<std::string>& st
 
 // Server options may contain a password, and every user can read a process's arguments.
 void HideServerOptions(const CLI::App& app, int argc, char** argv) {
-  const auto is_chosen = [&app](const launcher::Engine& engine) {
+  const auto is_chosen = [&app](const servers::Engine& engine) {
     return app.got_subcommand(engine.name);
   };
-  if (std::ranges::none_of(launcher::AllEngines(), is_chosen)) return;
+  if (std::ranges::none_of(servers::AllEngines(), is_chosen)) return;
   bool is_option = false;
   for (int i = 1; i < argc; ++i) {
     if (is_option) std::fill_n(argv[i], std::strlen(argv[i]), ' ');

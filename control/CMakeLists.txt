@@ -1,6 +1,6 @@
 # Operates any cluster over gRPC.
-hexad_library(hexad_control DIRECTORIES . certs jobs repair servers status
-              LINK hexad_compute_host hexad_json hexad_process hexad_servers_core)
+hexad_library(hexad_control DIRECTORIES . certs jobs repair status
+              LINK hexad_compute_host hexad_json hexad_process)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_control PRIVATE -fclang-abi-compat=17)
 endif()

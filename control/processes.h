@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "process/machine/process_state.h"
+
 namespace hexad::control {
 
 inline constexpr char kCompute[] = "compute";
@@ -12,6 +14,6 @@ inline constexpr char kRunner[] = "job:runner";  // no volume or node can have t
 
 using ProcessNames = std::vector<std::string>;
 
-enum class ProcessState { kDown, kUp, kPaused };
+using process::ProcessState;
 
 }  // namespace hexad::control

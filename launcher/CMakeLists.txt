@@ -1,11 +1,10 @@
 # Runs clusters, database servers and jobs on this machine: for the command line, and for tests/cluster.
 hexad_library(hexad_launcher
               DIRECTORIES . dynamodb machine replicas repair recovery hosts jobs runner servers servers/endpoint
-                          servers/clones servers/hosts servers/options servers/pool servers/postgres servers/replicas
-                          servers/shards servers/users users
+                          servers/clones servers/hosts servers/options servers/replicas
+                          servers/shards users
               LINK hexad_control hexad_recovery hexad_process hexad_program_tls hexad_faults hexad_endpoint hexad_files
                    hexad_replication_io hexad_servers hexad_dynamodb_wire)
-target_link_libraries(hexad_launcher PRIVATE PkgConfig::mariadb)
 hexad_embed(hexad_launcher machine launcher/machine/restart_loop.h hexad::launcher)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_launcher PRIVATE -fclang-abi-compat=17)

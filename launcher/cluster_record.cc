@@ -21,8 +21,8 @@ constexpr const char* kHostComputeMetrics = "127.0.0.1:9400";
 
 }  // namespace
 
-control::ClonePolicy Deployment::Clones() const {
-  control::ClonePolicy policy{.ports = clone_ports, .programs = programs};
+servers::ClonePolicy Deployment::Clones() const {
+  servers::ClonePolicy policy{.ports = clone_ports, .programs = programs};
   for (const HostedServer& server : servers)
     policy.origins.push_back({server.volume, server.engine});
   return policy;

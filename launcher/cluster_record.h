@@ -9,10 +9,10 @@
 #include "absl/status/status.h"
 #include "control/cluster_spec.h"
 #include "control/processes.h"
-#include "control/servers/clone_policy.h"
 #include "process/cache_settings.h"
 #include "process/messages/host_commands.h"
 #include "quorum/sets/membership.h"
+#include "servers/settings/clone_policy.h"
 #include "topology/topology.h"
 
 namespace hexad::launcher {
@@ -77,11 +77,11 @@ struct Deployment {
   int serial = 0;   // of the newest bundles
   std::vector<uint64_t> lineage =
       {};  // a random id for each of the latest serials, the newest last
-  control::PortRange clone_ports = {};
-  std::vector<control::EnginePrograms> programs = {};
+  servers::PortRange clone_ports = {};
+  std::vector<servers::EnginePrograms> programs = {};
   HostedTables dynamodb = {};
 
-  control::ClonePolicy Clones() const;
+  servers::ClonePolicy Clones() const;
   std::optional<process::Pod> FirstPod() const;  // if the Helm chart runs it
 };
 

@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "control/status/server_picture.h"
 #include "launcher/dynamodb/tables_status.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
@@ -13,6 +12,7 @@
 #include "launcher/replicas/replica_files.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "launcher/server_status.h"
+#include "servers/reports/server_picture.h"
 
 namespace hexad::launcher {
 namespace {
@@ -74,7 +74,7 @@ control::ClusterStatus CollectStatus(const LocalCluster& local, const CollectOpt
   for (const Mount& mount : mounts) remote.known_writers[mount.name] = mount.name;
 
   control::ClusterStatus picture = control::CollectStatus(local.cluster(), remote);
-  control::AddServersOnHosts(picture);
+  servers::AddServersOnHosts(picture);
   picture.faults = FaultsOf(local.dir());
   picture.test_cluster = record.faults;
   for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;

@@ -96,9 +96,9 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.Require(!deployment.hosts.empty(), "no hosts");
   json.Field("servers", deployment.servers, ListOf(HostedServerFields));
   json.OmittedIf(deployment.server_names.empty(), "server_names", deployment.server_names);
-  json.OmittedIf(deployment.clone_ports == control::PortRange(), "clone_ports",
-                 deployment.clone_ports, control::PortRangeFields);
-  json.OmittedIfEmpty("programs", deployment.programs, ListOf(control::EngineProgramsFields));
+  json.OmittedIf(deployment.clone_ports == servers::PortRange(), "clone_ports",
+                 deployment.clone_ports, servers::PortRangeFields);
+  json.OmittedIfEmpty("programs", deployment.programs, ListOf(servers::EngineProgramsFields));
   json.OmittedIf(deployment.dynamodb.volumes.empty(), "dynamodb", deployment.dynamodb,
                  HostedTablesFields);
 }

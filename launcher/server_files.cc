@@ -47,7 +47,7 @@ void ShardSpecFields(process::JsonValue json, control::ShardSpec& spec) {
   json.OmittedIf(spec.restored_at.empty(), "restored_at", spec.restored_at);
 }
 
-void SavedServerFields(process::JsonValue json, SavedServer& server) {
+void SavedServerFields(process::JsonValue json, servers::SavedServer& server) {
   json.Field("generation", server.spec.generation);
   json.Field("engine", server.spec.engine);
   json.Field("port", server.spec.port);
@@ -106,32 +106,33 @@ void ProblemFields(process::JsonValue json, process::Problem& story) {
   json.Field("next", story.next);
 }
 
-absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume) {
+absl::StatusOr<servers::SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume) {
   for (const LegacyServer& old : dir.record().legacy_servers) {
     if (old.volume != volume) continue;
     const int port = ParseAddress(old.address).value_or(HostPort()).port;
-    return SavedServer{.volume = volume,
-                       .spec = {.generation = 1,
-                                .engine = old.engine,
-                                .port = port,
-                                .stopped = old.retired || port == 0}};
+    return servers::SavedServer{.volume = volume,
+                                .spec = {.generation = 1,
+                                         .engine = old.engine,
+                                         .port = port,
+                                         .stopped = old.retired || port == 0}};
   }
   const std::string path = dir.server_folder(volume) + "/server.json";
-  auto server = ReadServerFile(path, SavedServer{.volume = volume}, SavedServerFields);
+  auto server = ReadServerFile(path, servers::SavedServer{.volume = volume}, SavedServerFields);
   if (server.ok() ? server->spec.IsValid() : !absl::IsDataLoss(server.status())) return server;
   return process::Failed(absl::StatusCode::kDataLoss,
                          {path + " is damaged", std::string(server.status().message()),
                           "restore it from the storage nodes: " + process::Command({"up"})});
 }
 
-absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
+absl::Status SaveServer(const ClusterDir& dir, const servers::SavedServer& server) {
   const std::string folder = dir.server_folder(server.volume);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + folder);
   const std::string text = ServerFileText(server, SavedServerFields);
-  ASSIGN_OR_RETURN(const SavedServer stored, process::ReadJson(text, server, SavedServerFields));
+  ASSIGN_OR_RETURN(const servers::SavedServer stored,
+                   process::ReadJson(text, server, SavedServerFields));
   if (stored.spec.options != server.spec.options ||
       stored.spec.program_dirs != server.spec.program_dirs) {
     return process::WrongUsage({"server options must be valid UTF-8", "",

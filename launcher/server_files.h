@@ -25,8 +25,8 @@ void ProblemFields(process::JsonValue json, process::Problem& story);
 
 // The local copy of the register. Of the two, the higher generation applies. NOT_FOUND if the volume
 // has no server. One that is still in cluster.json lacks its options.
-absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume);
-absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server);
+absl::StatusOr<servers::SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume);
+absl::Status SaveServer(const ClusterDir& dir, const servers::SavedServer& server);
 bool HasServer(const ClusterDir& dir, const std::string& volume);
 
 // The endpoint has stopped the server and its supervisors for lack of clients, or is doing so.

@@ -3,17 +3,18 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "control/status/server_picture.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "servers/endpoint/link.h"
+#include "servers/reports/server_picture.h"
+#include "servers/server_process.h"
 
 namespace hexad::launcher {
 namespace {
 
-std::string ServerTitle(const SavedServer& server) {
+std::string ServerTitle(const servers::SavedServer& server) {
   return absl::StrCat(server.spec.engine, " on volume ", server.volume);
 }
 
@@ -24,7 +25,7 @@ servers::VolumeMount VolumeMountOf(const Mount& mount) {
   return {.kind = mount.folder.empty() ? Kind::kNone : Kind::kOfUser, .directory = mount.folder};
 }
 
-void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
+void CheckSupervisors(const ClusterDir& dir, const servers::SavedServer& server,
                       const servers::ServerReport* active, control::ServerStatus& status) {
   const std::vector<FolderProcess> strays = dir.Strays();
   for (const ComputeRecord& compute : dir.record().Computes()) {
@@ -49,7 +50,7 @@ void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
   }
 }
 
-void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& is_silent,
+void AddEndpointStatus(const ClusterDir& dir, const servers::SavedServer& server, bool& is_silent,
                        control::ServerStatus& status) {
   const control::EndpointSpec& spec = server.spec.endpoint;
   if (!spec.exists() || server.spec.stopped) return;
@@ -77,9 +78,7 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
 
 }  // namespace
 
-bool RunsUnderLease(pid_t mount) { return std::ranges::count(ArgumentsOf(mount), "--lease") > 0; }
-
-servers::ServerView LocalViewOf(const ClusterDir& dir, const SavedServer& server) {
+servers::ServerView LocalViewOf(const ClusterDir& dir, const servers::SavedServer& server) {
   const std::string& volume = server.volume;
   const bool was_paused = IsPaused(dir, volume);
   const auto logs = [volume](const std::string&) { return process::Command({"logs", volume}); };
@@ -124,10 +123,10 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   }
   status.pid = view.mount.pid;
   status.leased = !server->spec.stopped && !dir.record().standbys.empty() &&
-                  (status.pid == 0 || RunsUnderLease(status.pid));
+                  (status.pid == 0 || servers::RunsUnderLease(status.pid));
   if (dir.record().faults && status.pid != 0) status.links = EndpointOf(dir, volume.name);
   AddEndpointStatus(dir, *server, endpoint_is_silent, status);
-  const servers::ServerReport* active = control::AddAssessment(view, status);
+  const servers::ServerReport* active = servers::AddAssessment(view, status);
   if (view.is_pausing.value_or(false)) return;
   for (const servers::ServerReport& report : view.reports)
     status.supervisors.push_back({report.name, report.pid, &report == active});

@@ -8,9 +8,7 @@
 
 namespace hexad::launcher {
 
-bool RunsUnderLease(pid_t mount);
-
-servers::ServerView LocalViewOf(const ClusterDir& dir, const SavedServer& server);
+servers::ServerView LocalViewOf(const ClusterDir& dir, const servers::SavedServer& server);
 
 // Does nothing if the volume has no server. `endpoint_is_silent` starts as false for each look at the
 // cluster, so that a hung endpoint costs only one timeout.

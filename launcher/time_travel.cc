@@ -4,14 +4,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "control/mount_flush.h"
-#include "control/servers/server_wait.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "servers/hosts/mount_flush.h"
+#include "servers/reports/server_wait.h"
 
 namespace hexad::launcher {
 namespace {
@@ -22,7 +22,7 @@ bool IsServerPaused(const Launcher& launcher, const std::string& volume,
                     const control::ServerSpec& spec) {
   if (!launcher.record().on_hosts()) return IsPaused(launcher.dir(), volume);
   if (spec.endpoint.pause_after_ms == 0) return false;
-  const auto candidates = control::ListCandidates(launcher.cluster(), volume);
+  const auto candidates = servers::ListCandidates(launcher.cluster(), volume);
   return candidates.ok() && servers::IsPausedEverywhere(*candidates, spec.generation);
 }
 
@@ -79,7 +79,7 @@ absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
                                                  const v1::CloneVolumeRequest& request) {
   control::MountFlush flush;
   if (!request.has_target()) {
-    ASSIGN_OR_RETURN(flush, control::FlushMount(launcher.cluster(), request.volume()));
+    ASSIGN_OR_RETURN(flush, servers::FlushMount(launcher.cluster(), request.volume()));
   }
   auto clone = control::CloneVolume(launcher.cluster(), request, std::move(flush));
   if (!clone.ok()) return clone.status();

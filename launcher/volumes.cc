@@ -105,10 +105,10 @@ absl::Status EnsureServerVolume(const Launcher& launcher, compute::Cluster& clus
                                 const std::string& name, control::ServerSpec& before,
                                 control::ServerSpec& after) {
   compute::CreateOptions pages;
-  pages.page_size = kServerPageSize;
+  pages.page_size = servers::kServerPageSize;
   RETURN_IF_ERROR(EnsureVolume(launcher, cluster, name, pages));
   ASSIGN_OR_RETURN(const compute::VolumeEntry entry, cluster.Find(name));
-  return BindServer(entry, before, after);
+  return servers::BindServer(entry, before, after);
 }
 
 }  // namespace hexad::launcher

@@ -1,5 +1,5 @@
 # How a process begins: libraries, signals, files, log; what its threads tell each other.
-hexad_library(hexad_process DIRECTORIES . messages users EXCEPT users/preload.cc users/storage_accept.cc
+hexad_library(hexad_process DIRECTORIES . machine messages users EXCEPT users/preload.cc users/storage_accept.cc
               APART users/peer_user.cc users/refusals.cc users/user_filter.cc # also in hexad_user_filter
               LINK absl::status absl::statusor absl::strings absl::synchronization spdlog::spdlog)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library

@@ -8,12 +8,12 @@
 #include "cli/backup/running_backup.h"
 #include "cli/past.h"
 #include "compute/place_text.h"
-#include "control/mount_flush.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "replication/backup/upkeep.h"
+#include "servers/hosts/mount_flush.h"
 
 namespace hexad::cli {
 namespace {
@@ -33,7 +33,7 @@ absl::Status CheckSnapshotName(const std::string& name) {
 absl::StatusOr<Lsn> FlushForSnapshot(const RunningBackup& running) {
   const control::Cluster& cluster = running.cluster.cluster();
   const std::string& volume = running.job.volume;
-  ASSIGN_OR_RETURN(const auto flush, control::FlushMount(cluster, volume));
+  ASSIGN_OR_RETURN(const auto flush, servers::FlushMount(cluster, volume));
   if (!flush.skipped.empty()) {
     std::cerr << "warning: the snapshot may lack unsynced writes: " << flush.skipped << "\n";
   }

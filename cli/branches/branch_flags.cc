@@ -8,22 +8,22 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "cli/target.h"
-#include "control/servers/init_scripts.h"
 #include "launcher/plan_cluster.h"
 #include "process/status_macros.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::cli {
 namespace {
 
 absl::StatusOr<std::string> ReadInitSql(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  std::string sql(control::kMaxInitSqlBytes + 1, '\0');
+  std::string sql(servers::kMaxInitSqlBytes + 1, '\0');
   file.read(sql.data(), std::ssize(sql));
   if (!file.is_open() || file.bad())
     return process::WrongUsage(
         {"cannot read " + path, std::generic_category().message(errno), "--init-sql FILE"});
   sql.resize(file.gcount());
-  RETURN_IF_ERROR(control::CheckInitScripts({.own = sql}));
+  RETURN_IF_ERROR(servers::CheckInitScripts({.own = sql}));
   if (sql.starts_with("\xef\xbb\xbf")) sql.erase(0, 3);
   // With only carriage returns, a client would take all after the first comment for a part of it.
   if (sql.find('\n') == std::string::npos) std::ranges::replace(sql, '\r', '\n');

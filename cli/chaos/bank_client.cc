@@ -100,7 +100,7 @@ class PostgresBankClient : public SqlBankClient {
   const bool is_server_;  // not Hexad's own endpoint
   const std::chrono::seconds timeout_;
   size_t attempts_ = 0;
-  std::optional<launcher::PostgresSession> session_;
+  std::optional<servers::PostgresSession> session_;
 };
 
 class MariadbBankClient : public SqlBankClient {
@@ -199,7 +199,7 @@ class RedisBankClient : public BankClient {
     return session_.Call(words);
   }
 
-  launcher::RedisSession session_;
+  servers::RedisSession session_;
   const std::string hash_tag_;  // selects a shard
 };
 

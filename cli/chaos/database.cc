@@ -12,10 +12,10 @@
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/machine/ports.h"
-#include "launcher/machine/run_program.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/servers/servers.h"
 #include "launcher/servers/shards/shard_group.h"
+#include "process/machine/run_program.h"
 #include "process/status_macros.h"
 #include "servers/engines/engine.h"
 
@@ -58,8 +58,8 @@ absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOp
     database.replica_port = PortOf(launcher.record().reader_sql);
     return database;
   }
-  launcher::ServerRequest request{.engine = IsRedis(kind) ? "redis" : NameOf(kind),
-                                  .volume = database.volume()};
+  servers::ServerRequest request{.engine = IsRedis(kind) ? "redis" : NameOf(kind),
+                                 .volume = database.volume()};
   request.options.set = options.server_options;
   request.program_dir = options.program_dir;
   RETURN_IF_ERROR(launcher::CheckServerRequest(launcher, request));
@@ -69,7 +69,7 @@ absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, const RunOp
         launcher::PlanGroup(launcher, NameOf(kind), static_cast<int>(database.volumes().size())));
     RETURN_IF_ERROR(launcher::CreateGroup(launcher, group));
     ASSIGN_OR_RETURN(const auto shards, launcher::ServeGroup(launcher, group, request));
-    for (const launcher::RunningServer& shard : shards) database.ports.push_back(shard.spec.port);
+    for (const servers::RunningServer& shard : shards) database.ports.push_back(shard.spec.port);
     return database;
   }
   if (options.read_replica) request.endpoint.replicas = 1;
@@ -103,13 +103,13 @@ std::string WhyNotHealthy(const control::ClusterStatus& cluster, const Database&
 
 absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& database,
                              bool engine_check, Check& check) {
-  const launcher::Engine* engine = launcher::FindEngine(NameOf(database.kind));
+  const servers::Engine* engine = servers::FindEngine(NameOf(database.kind));
   if (engine_check && engine != nullptr && !engine->checks_files) {
     std::vector<std::string> command = engine->check(database.ports[0]);
     const std::string own =
         database.program_dir / std::filesystem::path(command.front()).filename();
     if (!database.program_dir.empty() && std::filesystem::exists(own)) command.front() = own;
-    const launcher::ProgramResult checked = launcher::RunProgram(command);
+    const process::ProgramResult checked = process::RunProgram(command);
     if (!checked.ok) {
       check.violations.push_back(
           {"damaged_data", engine->title + "'s own check failed: " + checked.text});

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/run_program.h"
+#include "process/machine/run_program.h"
 #include "process/status_macros.h"
 #include "process/unique_fd.h"
 #include "process/wait.h"
@@ -23,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 
 absl::Status RunTool(const std::vector<std::string>& argv) {
-  const launcher::ProgramResult result = launcher::RunProgram(argv);
+  const process::ProgramResult result = process::RunProgram(argv);
   return result.ok ? absl::OkStatus() : absl::InternalError(argv[0] + " failed: " + result.text);
 }
 

@@ -99,7 +99,7 @@ void ClusterWatcher::FollowVolume() {
   if (!can_log_in || !server.ok()) return sessions_.SetServer({});
   sessions_.SetServer(
       {"127.0.0.1:" + std::to_string(server->spec.server_port()),
-       launcher::ReadSuperuser(launcher_.dir().server_folder(volume->name) + "/recipe")});
+       servers::ReadSuperuser(launcher_.dir().server_folder(volume->name) + "/recipe")});
 }
 
 void ClusterWatcher::TellVolumes(int64_t now) {

@@ -44,7 +44,7 @@ absl::Status DropGuards::Ask(const launcher::Launcher& launcher, servers::GuardO
   if (mirror_) checks.mirror = waits ? mirror_->CatchUpAndCheck() : mirror_->Check();
   if (!overrides.readers) {
     checks.readers =
-        launcher::VolumeReaders::Find(launcher.cluster(), launcher::ReadersIn(&launcher.dir()))
+        servers::VolumeReaders::Find(launcher.cluster(), launcher::ReadersIn(&launcher.dir()))
             .CheckNone(volume_);
   }
   return launcher::RefuseIfGuarded("cannot drop volume " + volume_.name, checks, overrides);

@@ -16,8 +16,8 @@
 #include "compute/repair/catalog.h"
 #include "control/jobs/job_codec.h"
 #include "control/volume_policy.h"
-#include "launcher/machine/run_program.h"
 #include "launcher/servers/guard_checks.h"
+#include "process/machine/run_program.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
@@ -139,17 +139,17 @@ absl::StatusOr<GuardedVolumes> AskNodesForGuards(const launcher::Launcher& launc
 }
 
 absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& launcher) {
-  std::vector<std::future<launcher::ProgramResult>> listings;
+  std::vector<std::future<process::ProgramResult>> listings;
   for (const launcher::NodeRecord& node : launcher.record().nodes) {
     const std::vector<std::string> argv = {launcher.options().bin_dir + "/hexad-storage-node",
                                            "--registers", launcher.dir().data_folder(node.id)};
-    listings.push_back(std::async(std::launch::async, launcher::RunProgram, argv));
+    listings.push_back(std::async(std::launch::async, process::RunProgram, argv));
   }
   std::map<std::string, quorum::RegisterState> newest;
   std::string error;
   size_t unreadable = 0;
   for (auto& listing : listings) {
-    const launcher::ProgramResult result = listing.get();
+    const process::ProgramResult result = listing.get();
     if (result.ok && MergeListedRegisters(result.text, newest)) continue;
     error = result.text.empty() ? "hexad-storage-node crashed" : result.text;
     ++unreadable;

@@ -12,10 +12,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/servers/candidates.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/runner_name.h"
 #include "process/sockets.h"
+#include "servers/reports/candidates.h"
 #include "topology/address.h"
 
 namespace hexad::cli {
@@ -73,7 +73,7 @@ void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, control::Probl
     std::vector<std::string> hosts;
     for (const proto::Caller& caller : cluster.callers) {
       if (caller.kind == launcher::kRunnerAlias &&
-          caller.idle_ms < control::kCandidateSilentAfterMs &&
+          caller.idle_ms < servers::kCandidateSilentAfterMs &&
           absl::StrContains(caller.state, job.id.text() + "\n")) {
         hosts.push_back(absl::CHexEscape(caller.name));
       }
@@ -89,7 +89,7 @@ void CheckRunnersHaveFiles(const control::ClusterStatus& cluster, control::Probl
 void CheckDirectoryIsCurrent(const launcher::ClusterRecord& record,
                              const control::ClusterStatus& cluster, control::Problems& problems) {
   for (const control::VolumePicture& volume : cluster.volumes) {
-    for (const servers::ServerReport& host : control::CandidatesOf(cluster.callers, volume.name)) {
+    for (const servers::ServerReport& host : servers::CandidatesOf(cluster.callers, volume.name)) {
       if (!host.fitness || host.fitness->bundle <= record.deployment.serial) continue;
       problems.push_back(
           {"this directory is an old copy",

@@ -20,7 +20,7 @@
 namespace hexad::cli {
 namespace {
 
-using ServersOnHosts = std::vector<launcher::RunningServer>;
+using ServersOnHosts = std::vector<servers::RunningServer>;
 
 absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   if (request.replicas) {
@@ -94,7 +94,7 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
     session.Say("Wait for the rebuild:  " + process::Command({"status", "--wait"}));
   }
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
-  for (const launcher::RunningServer& server : *servers) {
+  for (const servers::RunningServer& server : *servers) {
     session.Say(server.summary);
     session.Say("Connect:  " + server.connect);
     list.push_back({{"volume", server.volume},

@@ -10,27 +10,27 @@
 #include "cli/interrupt.h"
 #include "cli/report.h"
 #include "control/callers.h"
-#include "control/servers/init_scripts.h"
-#include "control/servers/server_wait.h"
 #include "control/volume_policy.h"
 #include "launcher/machine/ports.h"
-#include "launcher/servers/server_process.h"
 #include "launcher/servers/stopped_servers.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/engines/secret_store.h"
+#include "servers/reports/server_wait.h"
+#include "servers/server_process.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::SecretStore;
+using servers::SecretStore;
 
 // If the primary's secrets are out of reach, the references stay. The server then refuses to start
 // instead of dropping a password.
 absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher& launcher,
                                                         const Region& primary,
-                                                        const launcher::SavedServer& theirs) {
-  ASSIGN_OR_RETURN(const auto engine, launcher::EngineOf(theirs));
+                                                        const servers::SavedServer& theirs) {
+  ASSIGN_OR_RETURN(const auto engine, servers::EngineOf(theirs));
   const std::string& volume = theirs.volume;
   const SecretStore own(launcher.dir().secrets_folder(), volume);
   const SecretStore source =
@@ -55,8 +55,8 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
   const auto spec = launcher::FindServerSpec(launcher, volume);
   if (arguments.no_server || absl::IsNotFound(spec.status())) return std::nullopt;
   if (!spec.ok()) return spec.status();
-  ASSIGN_OR_RETURN(const auto engine, launcher::EngineOf({.volume = volume, .spec = *spec}));
-  launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .port = arguments.port};
+  ASSIGN_OR_RETURN(const auto engine, servers::EngineOf({.volume = volume, .spec = *spec}));
+  servers::ServerRequest request{.engine = spec->engine, .volume = volume, .port = arguments.port};
   const bool is_down = launcher::HasServer(launcher.dir(), volume) &&  // on this machine
                        launcher.StateOf(volume) == launcher::ProcessState::kDown;
   const bool has_endpoint = !spec->stopped && spec->endpoint.exists();  // which holds the port
@@ -84,8 +84,8 @@ absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& prim
   theirs->origin.clear();  // these are volumes of the other cluster
   theirs->volume_id = theirs->cloning_from = {};
   ASSIGN_OR_RETURN(const auto scripts,
-                   control::ReadInitScripts(primary.jobs.cluster(), volume, *theirs));
-  launcher::SavedServer ours{volume, *theirs};
+                   servers::ReadInitScripts(primary.jobs.cluster(), volume, *theirs));
+  servers::SavedServer ours{volume, *theirs};
   ASSIGN_OR_RETURN(const auto warnings, launcher::SaveServerWithScripts(launcher, ours, scripts));
   for (const std::string& warning : warnings) std::cerr << "warning: " << warning << "\n";
   return absl::OkStatus();
@@ -158,7 +158,7 @@ absl::Status RemoteServer::Stop() {
   if (has_server)
     region_.jobs.cluster().progress().say("stopping the server of " + region_.label());
   if (has_server && !region_.jobs.is_local()) {
-    RETURN_IF_ERROR(control::AwaitNoServer(region_.jobs.cluster(), volume_));
+    RETURN_IF_ERROR(servers::AwaitNoServer(region_.jobs.cluster(), volume_));
   }
   const std::string where = absl::StrCat("volume ", volume_, " of ", region_.label());
   return process::WaitUntil(

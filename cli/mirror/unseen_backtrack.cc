@@ -67,7 +67,7 @@ absl::StatusOr<bool> HasUnseenBacktrack(compute::Volume& volume) {
   const bool has_files = files.Open() == 0;
   RETURN_IF_ERROR(failure);
   if (!has_files) return false;
-  for (const launcher::Engine& engine : launcher::AllEngines()) {
+  for (const servers::Engine& engine : servers::AllEngines()) {
     auto missed = HasEngineMissed(files, engine.name, status.manifest, backtrack);
     RETURN_IF_ERROR(failure);
     if (!missed.ok() || *missed) return missed;

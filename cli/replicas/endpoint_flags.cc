@@ -51,8 +51,8 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
   max_lag->group("");
 }
 
-absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags) {
-  launcher::EndpointChange change{
+absl::StatusOr<servers::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags) {
+  servers::EndpointChange change{
       .replicas = flags.replicas, .pool = flags.pool, .pool_size = flags.pool_size};
   if (flags.pause_after == "never") {
     change.pause_after_ms = 0;

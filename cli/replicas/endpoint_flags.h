@@ -23,7 +23,7 @@ struct EndpointFlags {
 
 // Those that the engine lacks are hidden, so that their refusal can give the reason.
 void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& flags);
-absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags);
+absl::StatusOr<servers::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags);
 
 nlohmann::ordered_json EndpointSettingsJson(const control::EndpointSpec& spec,
                                             const std::string& host);

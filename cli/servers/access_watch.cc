@@ -15,9 +15,9 @@ namespace {
 
 std::vector<std::string> SavedOptionNames(const control::ServerSpec& spec) {
   std::vector<std::string> names;
-  const launcher::Engine* engine = launcher::FindEngine(spec.engine);
+  const servers::Engine* engine = servers::FindEngine(spec.engine);
   if (engine == nullptr) return names;
-  for (const launcher::ServerOption& option : ParseSavedOptions(*engine, spec.options)) {
+  for (const servers::ServerOption& option : ParseSavedOptions(*engine, spec.options)) {
     if (std::ranges::count(names, option.name) == 0) names.push_back(option.name);
   }
   return names;
@@ -45,7 +45,7 @@ void AccessWatch::ReportReset(const Session& session) const {
                                       "accounts and their passwords are the parent's again"
                                     : "it keeps its options, passwords and login rules; which "
                                       "accounts exist depends on the parent"};
-  if (std::ranges::any_of(SavedOptionNames(*before_), launcher::EndsWithReset))
+  if (std::ranges::any_of(SavedOptionNames(*before_), servers::EndsWithReset))
     notes.emplace_back(
         "its WAL archiving has ended, because the new data would reuse file names; give it a new "
         "destination");
@@ -58,7 +58,7 @@ void AccessWatch::Report(const Session& session, std::vector<std::string> notes)
       SavedOptionNames(FindServerSpec(launcher_, volume_).value_or(*before_));
   std::vector<std::string> warnings;
   for (const std::string& name : SavedOptionNames(*before_)) {
-    if (launcher::RestrictsLogins(name) && std::ranges::count(names, name) == 0)
+    if (servers::RestrictsLogins(name) && std::ranges::count(names, name) == 0)
       warnings.push_back(absl::StrCat("without the option ", name,
                                       ", the server may admit clients that it refused before"));
   }

@@ -79,7 +79,7 @@ absl::Status ForVolumeOrGroup(const Session& session, const std::string& name,
 }
 
 absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher,
-                            const launcher::ServerRequest& request, int count) {
+                            const servers::ServerRequest& request, int count) {
   if (request.endpoint.replicas > 0 || request.endpoint.pause_after_ms > 0)
     return RefuseEndpointOfShards();
   if (request.port > UINT16_MAX - control::kMaxShards)
@@ -96,7 +96,7 @@ absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher
   ASSIGN_OR_RETURN(const auto shards, launcher::ServeGroup(launcher, *group, request));
   const std::string connect = shards.front().connect + " -c";
   std::vector<nlohmann::ordered_json> objects;
-  for (const launcher::RunningServer& shard : shards) {
+  for (const servers::RunningServer& shard : shards) {
     objects.push_back(RunningServerJson(shard));
     if (!shard.summary.empty())
       session.Say(absl::StrCat(shard.volume, " at ", shard.address, ": ", shard.summary));

@@ -21,7 +21,7 @@ absl::Status ForVolumeOrGroup(const Session& session, const std::string& name,
 
 // Creates the group if needed. `count` is 0 unless it was given.
 absl::Status RunGroupServer(const Session& session, launcher::Launcher& launcher,
-                            const launcher::ServerRequest& request, int count);
+                            const servers::ServerRequest& request, int count);
 
 // The state that a backtrack or clone of a group selects.
 struct GroupTarget {

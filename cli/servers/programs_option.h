@@ -13,7 +13,7 @@ namespace hexad::cli {
 inline CLI::Option* AddProgramsOption(CLI::App& verb, std::string& directory) {
   const auto set = [&directory](const std::string& typed) {
     std::error_code no_working_directory;  // then no server is found in "/"
-    directory = typed == launcher::kDefaultPrograms
+    directory = typed == servers::kDefaultPrograms
                     ? typed
                     : ("/" / std::filesystem::absolute(typed, no_working_directory) / "")
                           .lexically_normal()

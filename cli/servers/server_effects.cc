@@ -63,7 +63,7 @@ Effects EffectsOfDrop(const control::ServerSpec& spec) {
 }
 
 Effects EffectsOfReset(const control::ServerSpec& spec, bool on_hosts) {
-  const launcher::Engine* engine = launcher::FindEngine(spec.engine);
+  const servers::Engine* engine = servers::FindEngine(spec.engine);
   if (engine == nullptr) return {};
   Effects effects = EffectsOfRestart(spec);
   effects.emplace_back(on_hosts ? "keep its options and its superuser's password, and take all "
@@ -72,8 +72,8 @@ Effects EffectsOfReset(const control::ServerSpec& spec, bool on_hosts) {
                                   "of accounts from the parent");
   effects.emplace_back("add the options that only the parent has");
   effects.emplace_back("take the settings in its data from the parent");
-  if (std::ranges::any_of(ParseSavedOptions(*engine, spec.options), launcher::EndsWithReset,
-                          &launcher::ServerOption::name))
+  if (std::ranges::any_of(ParseSavedOptions(*engine, spec.options), servers::EndsWithReset,
+                          &servers::ServerOption::name))
     effects.emplace_back("end its WAL archiving");
   if (spec.has_init_sql) effects.emplace_back("run its --init-sql again");
   return effects;

@@ -10,15 +10,15 @@
 namespace hexad::cli {
 namespace {
 
-std::string HostOfServer(const launcher::RunningServer& server) {
+std::string HostOfServer(const servers::RunningServer& server) {
   return server.address.substr(0, server.address.rfind(':'));
 }
 
-std::string DirectAddress(const launcher::RunningServer& server) {
+std::string DirectAddress(const servers::RunningServer& server) {
   return absl::StrCat(HostOfServer(server), ":", server.spec.direct_port());
 }
 
-void PrintLocalServer(const launcher::RunningServer& server) {
+void PrintLocalServer(const servers::RunningServer& server) {
   const std::string& volume = server.volume;
   const control::EndpointSpec& endpoint = server.spec.endpoint;
   if (endpoint.replicas > 0) {
@@ -42,7 +42,7 @@ void PrintLocalServer(const launcher::RunningServer& server) {
 
 }  // namespace
 
-nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server) {
+nlohmann::ordered_json RunningServerJson(const servers::RunningServer& server) {
   nlohmann::ordered_json json{
       {"volume", server.volume},   {"engine", server.spec.engine},
       {"address", server.address}, {"direct_address", DirectAddress(server)},
@@ -53,7 +53,7 @@ nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server) 
   return json;
 }
 
-void PrintRunningServer(const Session& session, const launcher::RunningServer& server) {
+void PrintRunningServer(const Session& session, const servers::RunningServer& server) {
   if (session.json) {
     nlohmann::ordered_json json = session.Take();
     json.update(RunningServerJson(server));

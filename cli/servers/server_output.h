@@ -8,8 +8,8 @@
 
 namespace hexad::cli {
 
-nlohmann::ordered_json RunningServerJson(const launcher::RunningServer& server);
+nlohmann::ordered_json RunningServerJson(const servers::RunningServer& server);
 // With --json, it extends the object that the command has printed so far.
-void PrintRunningServer(const Session& session, const launcher::RunningServer& server);
+void PrintRunningServer(const Session& session, const servers::RunningServer& server);
 
 }  // namespace hexad::cli

@@ -17,16 +17,16 @@ absl::Status ShowServer(const Session& session, const launcher::Launcher& launch
                         const std::string& engine, const std::string& volume) {
   using Json = nlohmann::ordered_json;
   ASSIGN_OR_RETURN(const launcher::ServerFacts facts, InspectServer(launcher, engine, volume));
-  const launcher::Engine& recipe = *launcher::FindEngine(engine);
+  const servers::Engine& recipe = *servers::FindEngine(engine);
   session.Say(absl::StrCat(facts.version.empty() ? recipe.title : facts.version, " on volume ",
                            volume, facts.spec.stopped ? ", stopped" : "",
                            facts.version.empty() ? "; its next start reports the version" : ""));
   if (!facts.url.empty()) session.Say("URL:  " + facts.url);
   session.Say(facts.spec.options.empty() ? "No options are saved." : "Saved options:");
   Json options = Json::array();
-  for (const launcher::ServerOption& option : ParseSavedOptions(recipe, facts.spec.options)) {
+  for (const servers::ServerOption& option : ParseSavedOptions(recipe, facts.spec.options)) {
     const bool is_hidden =
-        launcher::ConcealedOptionName(option.words.front()) || MayContainPassword(option);
+        servers::ConcealedOptionName(option.words.front()) || MayContainPassword(option);
     std::string line = " ";
     for (const std::string& word : option.words) absl::StrAppend(&line, " ", process::Quoted(word));
     session.Say(is_hidden ? "  " + option.name + " (hidden: it may contain a password)" : line);

@@ -121,7 +121,7 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
 }
 
 // What it took a server that works on the volume.
-void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackResult& went) {
+void PrintServer(const servers::SavedServer& server, const servers::BacktrackResult& went) {
   if (went.waited.value_or(0) > 0) std::cout << Count(*went.waited, "client") << " waited\n";
   if (went.aborted > 0) {
     std::cout << Count(went.aborted, "open transaction") << " did not end in time and failed\n";

@@ -223,7 +223,7 @@ absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, Cl
 absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOptions& options) {
   ASSIGN_OR_RETURN(const auto endpoint, ParseEndpointFlags(options.branch.endpoint));
   const auto parent = launcher::FindServerSpec(launcher, options.volume);
-  if (parent.ok()) return launcher::CheckEndpointSupported(parent->engine, endpoint);
+  if (parent.ok()) return servers::CheckEndpointSupported(parent->engine, endpoint);
   if (!absl::IsNotFound(parent.status())) return parent.status();
   if (launcher::HoldsTables(launcher, options.volume)) {
     return process::WrongUsage({"volume " + options.volume + " holds DynamoDB tables",

@@ -87,7 +87,7 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
     return absl::OkStatus();
   }
   const AccessWatch watch(launcher, volume);
-  const launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .restart = true};
+  const servers::ServerRequest request{.engine = spec->engine, .volume = volume, .restart = true};
   ASSIGN_OR_RETURN(const auto server, launcher::Serve(launcher, request));
   if (!server.summary.empty()) session.Say(server.summary);
   if (session.json) session.Print(json);

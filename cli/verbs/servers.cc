@@ -19,23 +19,23 @@
 #include "cli/servers/server_output.h"
 #include "cli/servers/show_server.h"
 #include "cli/verbs/verbs.h"
-#include "control/servers/candidates.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/branches.h"
-#include "launcher/servers/clones/clone_manager.h"
 #include "launcher/servers/endpoint/endpoint_process.h"
-#include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/local_site.h"
 #include "launcher/servers/major_upgrade.h"
 #include "launcher/servers/replicas/local_replicas.h"
-#include "launcher/servers/server_process.h"
 #include "launcher/volumes.h"
 #include "process/cache_flags.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "servers/hosts/candidate.h"
+#include "servers/hosts/clones/clone_manager.h"
+#include "servers/reports/candidates.h"
+#include "servers/server_process.h"
 
 namespace hexad::cli {
 namespace {
@@ -86,7 +86,7 @@ absl::Status RunSwitch(const Session& session, const std::string& engine,
 }
 
 absl::Status RunMajorUpgrade(const Session& session, launcher::Launcher& launcher,
-                             const launcher::ServerRequest& request, const std::string& version) {
+                             const servers::ServerRequest& request, const std::string& version) {
   ASSIGN_OR_RETURN(const auto upgraded, launcher::UpgradeServer(launcher, request, version));
   PrintRunningServer(session, upgraded.server);
   if (session.json) {
@@ -122,7 +122,7 @@ absl::Status CheckIsNoCommand(const launcher::Launcher& launcher, const std::str
 }
 
 absl::Status RunRequest(const Session& session, launcher::Launcher& launcher,
-                        const launcher::ServerRequest& request, const ServerOptions& options,
+                        const servers::ServerRequest& request, const ServerOptions& options,
                         bool is_group) {
   if (!options.upgrade.empty()) return RunMajorUpgrade(session, launcher, request, options.upgrade);
   if (request.engine == "redis" && (is_group || options.shards > 0))
@@ -133,7 +133,7 @@ absl::Status RunRequest(const Session& session, launcher::Launcher& launcher,
   return absl::OkStatus();
 }
 
-absl::Status RunServer(const Session& session, const launcher::Engine& engine,
+absl::Status RunServer(const Session& session, const servers::Engine& engine,
                        const ServerOptions& options) {
   std::vector<std::string> words = options.rest;
   if (!options.first.empty()) words.insert(words.begin(), options.first);
@@ -168,7 +168,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
         std::bind_front(RunStop, std::cref(session), std::ref(*launcher), engine.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, volume));
   RETURN_IF_ERROR(control::CheckPrimary(launcher->cluster(), volume));
-  launcher::ServerRequest request{.engine = engine.name, .volume = volume};
+  servers::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
   request.cache = options.cache;
@@ -187,7 +187,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   return absl::OkStatus();
 }
 
-void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) {
+void AddServer(CLI::App& app, Session& session, const servers::Engine& engine) {
   CLI::App* verb = app.add_subcommand(
       engine.name, absl::StrCat("Run ", engine.title, " with its data on a volume"));
   auto options = std::make_shared<ServerOptions>();
@@ -241,7 +241,7 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
 
 struct ServeOptions {
   launcher::SupervisorOptions local;
-  launcher::CandidateOptions host;
+  servers::CandidateOptions host;
   bool endpoint = false;
   int replica = 0;  // 0: the primary
   std::string clone;
@@ -262,7 +262,7 @@ absl::Status RunLocalSupervisor(const Session& session, const launcher::Supervis
     return launcher::SuperviseReplica(*launcher, {options.volume, replica}, options.detached);
   }
   return process::Refused({"servers of this cluster run on its hosts", "",
-                           control::EnableCandidateCommand("ENGINE", options.volume)});
+                           servers::EnableCandidateCommand("ENGINE", options.volume)});
 }
 
 absl::Status RunSupervisor(const Session& session, ServeOptions options) {
@@ -272,7 +272,7 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
   const control::Progress progress{own.say, own.interrupted};
   options.host.bin_dir = own.bin_dir;
   if (volume.empty() && !options.host.topology.empty())
-    return launcher::RunCloneManager(options.host, options.clone_unit, progress);
+    return servers::RunCloneManager(options.host, options.clone_unit, progress);
   RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   options.host.volume = volume;
   const bool is_local = options.host.topology.empty();
@@ -280,12 +280,12 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
       CheckMayServe,
       ServedVolume{volume, is_local ? session.dir : options.host.topology, options.host.tls_dir});
   absl::Status done = is_local ? RunLocalSupervisor(session, options.local, options.replica)
-                               : launcher::RunCandidate(options.host, progress);
+                               : servers::RunCandidate(options.host, progress);
   if (done.ok() && session.json) session.Print({{"volume", volume}});
   return done;
 }
 
-void AddCandidateOptions(CLI::App& verb, launcher::CandidateOptions& options) {
+void AddCandidateOptions(CLI::App& verb, servers::CandidateOptions& options) {
   constexpr char kGroup[] = "On a host, without a cluster directory";
   CLI::Option* topology = verb.add_option("--topology", options.topology, "Cluster file (TOML)")
                               ->type_name("FILE")
@@ -359,7 +359,7 @@ void AddSupervisor(CLI::App& app, Session& session) {
 
 void AddServers(CLI::App& app, Session& session) {
   AddSupervisor(app, session);
-  for (const launcher::Engine& engine : launcher::AllEngines()) AddServer(app, session, engine);
+  for (const servers::Engine& engine : servers::AllEngines()) AddServer(app, session, engine);
 }
 
 }  // namespace hexad::cli

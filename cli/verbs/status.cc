@@ -18,9 +18,9 @@
 #include "control/status/catch_up.h"
 #include "control/status/discovery.h"
 #include "control/status/picture.h"
-#include "control/status/server_picture.h"
 #include "launcher/look.h"
 #include "proto/tls/certificate.h"
+#include "servers/reports/server_picture.h"
 
 namespace hexad::cli {
 namespace {
@@ -116,7 +116,7 @@ absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
   }
   const control::CatchUp result =
       control::AwaitCatchUp(*cluster, node, process::Millis(*timeout_ms),
-                            VolumesWithStandbys(session, flags), control::AddServersOnHosts);
+                            VolumesWithStandbys(session, flags), servers::AddServersOnHosts);
   if (session.json) session.Print({{"caught_up", result.status.ok()}, {"formed", result.formed}});
   if (!result.status.ok()) return result.status;
   if (!result.formed) {

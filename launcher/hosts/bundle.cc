@@ -65,7 +65,7 @@ absl::StatusOr<Manifest> ManifestFromJson(const nlohmann::json& from) {
   }
   manifest.renamed_from = from.value("renamed_from", "");
   if (from.contains("clones"))
-    control::ClonePolicyFields(process::JsonValue(&from["clones"], "clones"), manifest.clones);
+    servers::ClonePolicyFields(process::JsonValue(&from["clones"], "clones"), manifest.clones);
   return manifest;
 }
 
@@ -106,7 +106,7 @@ std::string EncodeBundle(Manifest manifest, TarFiles files) {
   for (const uint64_t id : manifest.lineage) out["lineage"].push_back(HexText(id));
   if (!manifest.renamed_from.empty()) out["renamed_from"] = manifest.renamed_from;
   out["clones"] =
-      nlohmann::json::parse(process::WriteJson(manifest.clones, control::ClonePolicyFields));
+      nlohmann::json::parse(process::WriteJson(manifest.clones, servers::ClonePolicyFields));
   files[kManifestFile] = out.dump(2) + "\n";
   return WriteTar(files);
 }

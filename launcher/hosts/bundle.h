@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/servers/clone_policy.h"
 #include "launcher/hosts/tar.h"
+#include "servers/settings/clone_policy.h"
 
 namespace hexad::launcher {
 
@@ -26,7 +26,7 @@ struct Manifest {
   std::map<std::string, uint64_t> checksums = {};  // by path
   std::vector<uint64_t> lineage = {};  // Deployment::lineage; empty from release 0.2.0 and before
   std::string renamed_from = {};
-  control::ClonePolicy clones = {};
+  servers::ClonePolicy clones = {};
 
   // False if two copies of the directory made them. REQUIRES: `earlier` has no higher serial.
   bool MayDescendFrom(const Manifest& earlier) const;

@@ -159,7 +159,8 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
   HostedServer server{.volume = parts.size() > 1 ? parts[1] : parts[0], .engine = parts[0]};
   const bool valid_port = parts.size() < 3 || (absl::SimpleAtoi(parts[2], &server.port) &&
                                                server.port >= 1024 && server.port <= 65535);
-  const bool is_known = server.engine == "dynamodb" || FindEngine(server.engine) != nullptr;
+  const bool is_known =
+      server.engine == "dynamodb" || servers::FindEngine(server.engine) != nullptr;
   if (!is_known || parts.size() > 3 || !valid_port) {
     return process::WrongUsage(
         {absl::StrCat("--serve ", ShownInput(text), " is invalid"),

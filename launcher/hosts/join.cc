@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "launcher/hosts/bundle.h"
-#include "launcher/machine/run_program.h"
+#include "process/machine/run_program.h"
 #include "process/messages/explain.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
@@ -138,7 +138,7 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
 }
 
 absl::Status RunTool(const std::vector<std::string>& argv, const std::string& next) {
-  const ProgramResult result = RunProgram(argv);
+  const process::ProgramResult result = process::RunProgram(argv);
   if (result.ok) return absl::OkStatus();
   return process::Failed(absl::StatusCode::kInternal,
                          {absl::StrJoin(argv, " ") + " failed", result.text, next});

@@ -213,7 +213,7 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
         {absl::StrCat("port ", server.port, " is not available for ", server.volume),
          "Hexad or another server uses it", "choose another one"});
   }
-  if (server.port == 0) server.port = FindEngine(server.engine)->host_port;
+  if (server.port == 0) server.port = servers::FindEngine(server.engine)->host_port;
   while (IsPortInUse(server.port, record.deployment)) ++server.port;
   server.mount_port = kHostMountPort;
   while (std::ranges::count(servers, server.mount_port, &HostedServer::mount_port) != 0) {
@@ -228,7 +228,7 @@ absl::Status AddTables(const HostedServer& wanted, ClusterRecord& record) {
   Deployment& deployment = record.deployment;
   HostedTables tables = std::exchange(deployment.dynamodb, {});
   if (wanted.port != 0) tables.port = wanted.port;
-  const control::PortRange& clones = deployment.clone_ports;
+  const servers::PortRange& clones = deployment.clone_ports;
   if (IsPortInUse(tables.port, deployment) ||
       (tables.port >= clones.first && tables.port <= clones.last)) {
     return process::WrongUsage(
@@ -270,15 +270,16 @@ absl::Status AddPrograms(const std::string& text, Deployment& deployment) {
   while (directory.ends_with('/')) directory.pop_back();
   const bool is_path =
       directory.starts_with('/') && std::ranges::all_of(directory, absl::ascii_isprint);
-  if (FindEngine(engine) == nullptr || !(is_path || directory == kDefaultPrograms)) {
+  if (servers::FindEngine(engine) == nullptr ||
+      !(is_path || directory == servers::kDefaultPrograms)) {
     return process::WrongUsage(
         {"--bin is invalid", "it must be ENGINE=DIR with an absolute ASCII path, or ENGINE=default",
          "--bin postgres=/opt/postgresql-18/bin"});
   }
-  std::vector<control::EnginePrograms>& all = deployment.programs;
-  auto own = std::ranges::find(all, engine, &control::EnginePrograms::engine);
+  std::vector<servers::EnginePrograms>& all = deployment.programs;
+  auto own = std::ranges::find(all, engine, &servers::EnginePrograms::engine);
   if (own == all.end()) own = all.insert(own, {.engine = engine});
-  PreferPrograms(directory, own->directories);
+  servers::PreferPrograms(directory, own->directories);
   return absl::OkStatus();
 }
 
@@ -286,7 +287,7 @@ absl::Status SetClonePorts(const std::string& text, Deployment& deployment) {
   const std::string what = "--clone-ports is invalid";
   const char* example = "--clone-ports 7700-7999";
   const size_t dash = text.find('-');
-  control::PortRange& ports = deployment.clone_ports;
+  servers::PortRange& ports = deployment.clone_ports;
   if (dash == std::string::npos || !absl::SimpleAtoi(text.substr(0, dash), &ports.first) ||
       !absl::SimpleAtoi(text.substr(dash + 1), &ports.last) || !ports.IsValid()) {
     return process::WrongUsage({what, "it must be FIRST-LAST, within 1024 to 65535", example});

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/machine/listening_ports.h"
+#include "process/machine/listening_ports.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -66,6 +66,8 @@ std::vector<int> ExtraPortBlocks(const std::string& folder);
 // Renews their claims. Returns those that belong to another cluster, and removes them from the list.
 std::vector<int> KeepExtraPortBlocks(const std::string& folder);
 
+using process::PortIsFree;
+using process::WhoListensOn;
 using topology::HostPort;
 using topology::ParseAddress;
 

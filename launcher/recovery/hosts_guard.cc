@@ -8,9 +8,9 @@
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
 #include "control/callers.h"
-#include "control/servers/manager_report.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "servers/reports/manager_report.h"
 
 namespace hexad::launcher {
 namespace {
@@ -40,7 +40,7 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
   }
   ASSIGN_OR_RETURN(const auto callers, control::ListCallers(cluster, kTimeout));
   for (const proto::Caller& caller : callers) {
-    const bool may_write = !caller.volume.empty() || caller.kind == control::kManagerCaller;
+    const bool may_write = !caller.volume.empty() || caller.kind == servers::kManagerCaller;
     if (caller.connected || (may_write && caller.idle_ms < kStoppedAfterMs)) {
       running.insert(absl::StrCat("a ", caller.kind, " on ", caller.host));
     }

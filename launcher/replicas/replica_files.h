@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "control/status/picture.h"
 #include "launcher/replicas/replica_id.h"
-#include "launcher/replicas/replica_report.h"
 #include "launcher/server_files.h"
+#include "servers/replicas/replica_report.h"
 
 namespace hexad::launcher {
 
@@ -18,13 +18,11 @@ namespace hexad::launcher {
 std::optional<ReplicaId> FindReplica(const ClusterDir& dir, const std::string& name);
 
 absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
-                               const ReplicaReport& report);
+                               const servers::ReplicaReport& report);
 // Nothing unless the supervisor that wrote it still runs or is paused.
-std::optional<ReplicaReport> LoadReplicaReport(const ClusterDir& dir, const ReplicaId& replica);
+std::optional<servers::ReplicaReport> LoadReplicaReport(const ClusterDir& dir,
+                                                        const ReplicaId& replica);
 
-// Without a current report, the replica is down and has no figures.
-control::ReplicaStatus StatusOfReplica(const ReplicaId& replica,
-                                       const std::optional<ReplicaReport>& report);
 // Fills `replicas` and `reader_address`. REQUIRES: AddServerStatus has filled the rest.
 void AddReplicaStatus(const ClusterDir& dir, control::VolumePicture& volume);
 

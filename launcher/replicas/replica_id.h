@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/replicas/replica_report.h"
+#include "servers/replicas/replica_report.h"
 
 namespace hexad::launcher {
 
@@ -14,7 +14,7 @@ struct ReplicaId {
   std::string volume;
   int index = 0;  // from 1
 
-  std::string name() const { return ReplicaName(volume, index); }
+  std::string name() const { return servers::ReplicaName(volume, index); }
   std::string supervisor() const;  // its process name
 };
 

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "control/jobs/job_codec.h"
-#include "control/servers/init_scripts.h"
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "process/status_macros.h"
@@ -19,6 +18,7 @@
 #include "replication/store/open_archive.h"
 #include "servers/engines/engine.h"
 #include "servers/engines/secret_store.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -193,13 +193,13 @@ class BackupJob final : public RunningJob {
     }
     if (absl::IsDataLoss(spec.status())) return absl::OkStatus();  // no reason to stop the backup
     if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
-    const Engine* engine = spec.ok() ? FindEngine(spec->engine) : nullptr;
+    const servers::Engine* engine = spec.ok() ? servers::FindEngine(spec->engine) : nullptr;
     if (engine != nullptr && cluster_.dir() != nullptr) {
-      const SecretStore secrets(cluster_.dir()->secrets_folder(), spec_.volume);
+      const servers::SecretStore secrets(cluster_.dir()->secrets_folder(), spec_.volume);
       spec->options = secrets.Reveal(*engine, spec->options).value_or(spec->options);
     }
     ASSIGN_OR_RETURN(const auto scripts,
-                     control::ReadInitScripts(cluster_.cluster(), spec_.volume,
+                     servers::ReadInitScripts(cluster_.cluster(), spec_.volume,
                                               spec.value_or(control::ServerSpec())));
     const absl::MutexLock lock(&settings_mutex_);
     settings_ = spec.ok() ? control::EncodeSettings(*spec, scripts.All()) : "";

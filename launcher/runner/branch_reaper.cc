@@ -13,9 +13,6 @@
 #include "compute/repair/catalog.h"
 #include "compute/repair/drops.h"
 #include "compute/repair/survey.h"
-#include "control/servers/init_scripts.h"
-#include "control/servers/retired_ports.h"
-#include "control/servers/server_wait.h"
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
@@ -26,6 +23,9 @@
 #include "process/stop_signal.h"
 #include "servers/core/branch_expiry.h"
 #include "servers/endpoint/link.h"
+#include "servers/reports/server_wait.h"
+#include "servers/settings/init_scripts.h"
+#include "servers/settings/retired_ports.h"
 
 namespace hexad::launcher {
 namespace {
@@ -98,14 +98,15 @@ class BranchReaper {
     ASSIGN_OR_RETURN(const auto jobs, jobs_.registers().List());
     for (const control::JobStatus& job : jobs) facts[job.id.volume].has_job = true;
     // A candidate runs while its host has a client, even an idle one of the pool.
-    ASSIGN_OR_RETURN(const auto callers, control::ListReporters(cluster()));
+    ASSIGN_OR_RETURN(const auto callers, servers::ListReporters(cluster()));
     for (const proto::Caller& caller : callers) {
-      if (caller.idle_ms < control::kCandidateSilentAfterMs) facts[caller.volume].has_client = true;
+      if (caller.idle_ms < servers::kCandidateSilentAfterMs) facts[caller.volume].has_client = true;
     }
     const compute::ClusterHealth health = AssessHealth(compute::ClusterSurvey(nodes_).Take());
-    const VolumeReaders readers = VolumeReaders::Find(cluster(), ReadersIn(jobs_.dir()));
+    const servers::VolumeReaders readers =
+        servers::VolumeReaders::Find(cluster(), ReadersIn(jobs_.dir()));
     for (const VolumeEntry& branch : branches) {
-      facts[branch.name].readers = GuardStateOf(readers.CheckNone(branch));
+      facts[branch.name].readers = servers::GuardStateOf(readers.CheckNone(branch));
       facts[branch.name].has_client |=
           !CheckNoWriter(health, branch.timeline, {branch.name, branch.first_pg.pg}).ok() ||
           (local_ && HasLocalClient(local_->dir(), branch.name));
@@ -141,9 +142,9 @@ class BranchReaper {
 
   // Unless a new branch of that name has changed the spec.
   absl::Status Forget(const std::string& volume, const control::ServerSpec& spec) const {
-    RETURN_IF_ERROR(control::RetirePorts(cluster(), volume, spec));
+    RETURN_IF_ERROR(servers::RetirePorts(cluster(), volume, spec));
     RETURN_IF_ERROR(control::ServerRegister(cluster(), volume).Remove(spec));
-    return spec.has_init_sql ? control::RemoveInitScripts(cluster(), volume, spec.volume_id)
+    return spec.has_init_sql ? servers::RemoveInitScripts(cluster(), volume, spec.volume_id)
                              : absl::OkStatus();
   }
 

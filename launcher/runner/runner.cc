@@ -18,9 +18,9 @@
 #include "launcher/runner/runner_metrics.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/file_lock.h"
 #include "launcher/starter.h"
 #include "process/log_rotation.h"
+#include "process/machine/file_lock.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 #include "proto/caller.h"
@@ -270,7 +270,7 @@ class Runner {
   std::map<JobId, JobSlot> slots_;
 };
 
-absl::Status LockRunner(FileLock& lock) {
+absl::Status LockRunner(process::FileLock& lock) {
   const auto locked = lock.TryAcquire();
   if (!locked.ok() || *locked) return locked.status();
   return process::Refused({"another runner is running", "it holds " + lock.path(), ""});
@@ -294,7 +294,7 @@ absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& 
     std::filesystem::permissions(options.state_dir, std::filesystem::perms::owner_all, error);
   }
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + options.state_dir);
-  FileLock lock(options.state_dir + "/runner.lock");
+  process::FileLock lock(options.state_dir + "/runner.lock");
   RunnerMetrics metrics;
   absl::Status status = LockRunner(lock);
   if (status.ok()) status = metrics.Serve(options.metrics);
@@ -311,7 +311,7 @@ absl::Status RunLocalRunner(const LocalCluster& local, bool detached) {
                               .state_dir = RunnerFolder(dir.folder()),
                               .metrics = absl::StrCat("127.0.0.1:", dir.record().port_block),
                               .log_file = dir.log_file(kRunner)};
-  FileLock lock(options.state_dir + "/runner.lock");
+  process::FileLock lock(options.state_dir + "/runner.lock");
   absl::Status status = MakeRunnerFolder(dir);
   if (status.ok()) status = LockRunner(lock);
   if (!status.ok()) return status;

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "compute/repair/drops.h"
 #include "control/jobs/job_registers.h"
-#include "control/servers/init_scripts.h"
 #include "control/volume_policy.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
@@ -22,6 +21,7 @@
 #include "process/backtrack_file.h"
 #include "process/status_macros.h"
 #include "servers/engines/password_hash.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -68,8 +68,8 @@ absl::Status CheckMayReset(const Launcher& launcher, const compute::VolumeEntry&
                              process::Command(job.id.StopWords())});
   }
   GuardChecks checks;
-  checks.readers =
-      VolumeReaders::Find(launcher.cluster(), ReadersIn(&launcher.dir())).CheckNone(volume);
+  checks.readers = servers::VolumeReaders::Find(launcher.cluster(), ReadersIn(&launcher.dir()))
+                       .CheckNone(volume);
   return RefuseIfGuarded(what, checks, overrides);
 }
 
@@ -85,8 +85,8 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
                                 "omit " + flag});
   }
   ASSIGN_OR_RETURN(const auto scripts,
-                   control::ReadInitScripts(launcher.cluster(), parent, *server));
-  return control::CheckInitScripts({scripts.All(), sql});
+                   servers::ReadInitScripts(launcher.cluster(), parent, *server));
+  return servers::CheckInitScripts({scripts.All(), sql});
 }
 
 // Those of an older release are recognized by their age, which a reset of their parent would invalidate.
@@ -109,7 +109,7 @@ absl::Status DropForReset(Launcher& launcher, const std::string& name, const Bra
                           VolumeId id) {
   if (plan.server) {
     RETURN_IF_ERROR(StopServer(launcher, plan.server->engine, name));
-    SavedServer server{name, *plan.server};
+    servers::SavedServer server{name, *plan.server};
     server.spec.volume_id = id;
     server.spec.cloning_from = plan.parent.id();
     RETURN_IF_ERROR(SaveStoppedServer(launcher, server).status());
@@ -142,13 +142,13 @@ absl::Status SettleBranchServer(Launcher& launcher, const BranchRequest& request
   if (!server) return InheritServer(launcher, request.clone.volume(), name, own);
   if (server->volume_id != VolumeId() && server->volume_id != own.volume_id)
     return absl::AbortedError("another command has changed volume " + name);
-  ASSIGN_OR_RETURN(control::InitScripts scripts,
-                   control::ReadInitScripts(launcher.cluster(), name, *server));
+  ASSIGN_OR_RETURN(servers::InitScripts scripts,
+                   servers::ReadInitScripts(launcher.cluster(), name, *server));
   if (own.init_sql.empty()) own.init_sql = scripts.own;
   if (has_new_data) return InheritServer(launcher, request.clone.volume(), name, own);
   if (std::exchange(scripts.own, own.init_sql) == own.init_sql) return absl::OkStatus();
   RETURN_IF_ERROR(StopServer(launcher, server->engine, name));
-  SavedServer changed{name, *server};
+  servers::SavedServer changed{name, *server};
   changed.spec.volume_id = own.volume_id;
   return SaveServerWithScripts(launcher, changed, scripts).status();
 }
@@ -221,7 +221,7 @@ std::string BranchVolumeName(const std::string& parent, const std::string& git_n
     }
   }
   if (!name.ends_with('-')) name += '-';
-  return name + absl::BytesToHexString(Sha256Of(parent + "/" + git_name).substr(0, 5));
+  return name + absl::BytesToHexString(servers::Sha256Of(parent + "/" + git_name).substr(0, 5));
 }
 
 absl::StatusOr<BranchPlan> PlanBranch(const Launcher& launcher, const BranchRequest& request) {
@@ -294,17 +294,19 @@ absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request) {
   return branch;
 }
 
-absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVolumeRequest& branch,
-                                          const EndpointChange& endpoint) {
+absl::StatusOr<servers::RunningServer> ServeBranch(Launcher& launcher,
+                                                   const v1::CloneVolumeRequest& branch,
+                                                   const servers::EndpointChange& endpoint) {
   ASSIGN_OR_RETURN(const control::ServerSpec own, FindServerSpec(launcher, branch.name()));
-  ServerRequest request{.engine = own.engine, .volume = branch.name(), .endpoint = endpoint};
+  servers::ServerRequest request{
+      .engine = own.engine, .volume = branch.name(), .endpoint = endpoint};
   if (own.port == 0) {
     ASSIGN_OR_RETURN(const control::ServerSpec parent, FindServerSpec(launcher, branch.volume()));
     const auto inherit = [](auto& setting, auto value, auto unset) {
       if (!setting && value != unset) setting = value;
     };
     const control::EndpointSpec defaults;
-    EndpointChange& change = request.endpoint;
+    servers::EndpointChange& change = request.endpoint;
     inherit(change.replicas, parent.endpoint.replicas, defaults.replicas);
     inherit(change.pool, parent.endpoint.pool, defaults.pool);
     inherit(change.pause_after_ms, parent.endpoint.pause_after_ms, defaults.pause_after_ms);
@@ -320,7 +322,7 @@ absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVol
 }
 
 // If the volume or its server cannot be read, the start reports that.
-void PauseIfExpiring(const Launcher& launcher, ServerRequest& request) {
+void PauseIfExpiring(const Launcher& launcher, servers::ServerRequest& request) {
   const auto server = FindServerSpec(launcher, request.volume);
   if (request.endpoint.pause_after_ms || !server.ok() || server->endpoint.pause_after_ms > 0)
     return;

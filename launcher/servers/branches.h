@@ -45,10 +45,11 @@ struct Branch {
 absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request);
 
 // The first start takes the endpoint and caches of the parent, except for `endpoint`.
-absl::StatusOr<RunningServer> ServeBranch(Launcher& launcher, const v1::CloneVolumeRequest& branch,
-                                          const EndpointChange& endpoint);
+absl::StatusOr<servers::RunningServer> ServeBranch(Launcher& launcher,
+                                                   const v1::CloneVolumeRequest& branch,
+                                                   const servers::EndpointChange& endpoint);
 
 // Only a server that pauses is known to have no client. So this gives one that should expire a default.
-void PauseIfExpiring(const Launcher& launcher, ServerRequest& request);
+void PauseIfExpiring(const Launcher& launcher, servers::ServerRequest& request);
 
 }  // namespace hexad::launcher

@@ -12,8 +12,8 @@
 #include "launcher/server_files.h"
 #include "launcher/server_status.h"
 #include "launcher/servers/local_server.h"
-#include "launcher/servers/postgres/inspection.h"
-#include "launcher/servers/shards/shard_role.h"
+#include "servers/checks/inspection.h"
+#include "servers/checks/shard_role.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/probe.h"
 #include "servers/engines/superuser.h"
@@ -51,7 +51,7 @@ std::string PostgresMessage(char type, const std::string& body) {
   return std::string{type, 0, 0, static_cast<char>(size >> 8), static_cast<char>(size)} + body;
 }
 
-ServerCondition DiagnosePostgres(const std::string& hello, const ServerProbe& probe) {
+ServerCondition DiagnosePostgres(const std::string& hello, const servers::ServerProbe& probe) {
   const std::string authentication_ok = PostgresMessage('R', std::string(4, '\0'));
   std::string response = probe.Exchange(hello);
   if (response.starts_with(authentication_ok)) {
@@ -62,14 +62,15 @@ ServerCondition DiagnosePostgres(const std::string& hello, const ServerProbe& pr
   return ConditionInResult(response);
 }
 
-ServerCondition DiagnoseMariadb(const ServerProbe& probe, const char* schema) {
-  const std::string response = LogInToMariadb(probe, "root", "");
+ServerCondition DiagnoseMariadb(const servers::ServerProbe& probe, const char* schema) {
+  const std::string response = servers::LogInToMariadb(probe, "root", "");
   if (response.starts_with("\xff\x10\x04")) return ServerCondition::kFull;  // ER_CON_COUNT_ERROR
   if (!response.starts_with('\0')) return ServerCondition::kUnchecked;
-  return ConditionInResult(QueryMariadb(probe, absl::Substitute(kMariadbDiagnosis, schema)));
+  return ConditionInResult(
+      servers::QueryMariadb(probe, absl::Substitute(kMariadbDiagnosis, schema)));
 }
 
-ServerCondition DiagnoseRedis(const ServerProbe& probe) {
+ServerCondition DiagnoseRedis(const servers::ServerProbe& probe) {
   // Redis admits this like any write, but an empty value neither creates nor changes the key.
   std::string response = probe.Exchange("SETRANGE hexad:doctor 0 \"\"\r\n");
   for (int tag = 0; tag < 500 && (response.starts_with("-MOVED") || response.starts_with("-ASK"));
@@ -85,13 +86,13 @@ ServerCondition DiagnoseRedis(const ServerProbe& probe) {
                                                  : ServerCondition::kUnchecked;
 }
 
-void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::string& recipe_dir,
-                    ServerDiagnosis& diagnosis) {
-  const ServerProbe probe(engine, server.spec.server_port());
+void DiagnoseServer(const servers::Engine& engine, const servers::SavedServer& server,
+                    const std::string& recipe_dir, ServerDiagnosis& diagnosis) {
+  const servers::ServerProbe probe(engine, server.spec.server_port());
   const bool is_redis = engine.name == "redis";
   ServerCondition condition = ServerCondition::kUnchecked;
   if (engine.name == "postgres")
-    condition = DiagnosePostgres(HelloAsSuperuser(engine, recipe_dir), probe);
+    condition = DiagnosePostgres(servers::HelloAsSuperuser(engine, recipe_dir), probe);
   if (engine.name == "mariadb") condition = DiagnoseMariadb(probe, "information_schema");
   if (engine.name == "mysql") condition = DiagnoseMariadb(probe, "performance_schema");
   if (is_redis) condition = DiagnoseRedis(probe);
@@ -108,7 +109,7 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::
           {who + " responds, but was not checked further",
            "it requires a password, rejected the check or did not finish it in time",
            "try it with your credentials: " +
-               ConnectAsSuperuser(engine, recipe_dir, server.spec.port)});
+               servers::ConnectAsSuperuser(engine, recipe_dir, server.spec.port)});
     case ServerCondition::kFull:
       return diagnosis.problems.push_back(
           {who + " has too many clients", "it rejects new connections of ordinary users",
@@ -129,11 +130,11 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, const std::
   }
 }
 
-void AddPostgresFindings(const ClusterDir& dir, const Serving& serving,
+void AddPostgresFindings(const ClusterDir& dir, const servers::Serving& serving,
                          ServerDiagnosis& diagnosis) {
   const Mount mount = DescribeMount(dir, serving.volume);
   if (mount.state != ProcessState::kUp) return;  // AddServerStatus reports that
-  auto inspection = InspectPostgres(serving, mount.process);
+  auto inspection = servers::InspectPostgres(serving, mount.process);
   if (inspection.wait_for(std::chrono::seconds(5)) != std::future_status::ready) {
     return diagnosis.notes.push_back({"the archiver, slots and pool of PostgreSQL on volume " +
                                           serving.volume + " were not checked",
@@ -153,17 +154,19 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
     const servers::ServerView view = LocalViewOf(dir, *server);
-    const Engine* engine = FindEngine(server->spec.engine);
+    const servers::Engine* engine = servers::FindEngine(server->spec.engine);
     if (!ServesSpec(view) || engine == nullptr) continue;
-    const Serving serving = ServingOf(dir, *engine, *server);
+    const servers::Serving serving = ServingOf(dir, *engine, *server);
     DiagnoseServer(*engine, *server, serving.recipe_dir, diagnosis);
     // Without a quorum, a read of its files could not even be interrupted.
     if (engine->name == "postgres" && std::ranges::count(view.reports, servers::WriteQuorum::kLost,
                                                          &servers::ServerReport::quorum) == 0)
       AddPostgresFindings(dir, serving, diagnosis);
     if (!server->spec.shard.exists()) continue;
-    const RunningServer shard{volume, server->spec, absl::StrCat("127.0.0.1:", server->spec.port)};
-    if (const auto demoted = FindDemotedShard(volume, AccessToShard(dir.secrets_folder(), shard)))
+    const servers::RunningServer shard{volume, server->spec,
+                                       absl::StrCat("127.0.0.1:", server->spec.port)};
+    if (const auto demoted =
+            servers::FindDemotedShard(volume, servers::AccessToShard(dir.secrets_folder(), shard)))
       diagnosis.problems.push_back(*demoted);
   }
   return diagnosis;

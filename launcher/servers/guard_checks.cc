@@ -11,8 +11,8 @@
 
 namespace hexad::launcher {
 
-LocalReaders ReadersIn(const ClusterDir* dir) {
-  LocalReaders readers;
+servers::LocalReaders ReadersIn(const ClusterDir* dir) {
+  servers::LocalReaders readers;
   if (dir == nullptr) return readers;
   for (const ComputeRecord& replica : dir->record().replicas)
     readers.sql_replicas.insert(replica.id);
@@ -28,8 +28,9 @@ const char* OverrideFlagOf(servers::Guard guard) {
 
 absl::Status RefuseIfGuarded(const std::string& what, const GuardChecks& checks,
                              servers::GuardOverrides overrides) {
-  const servers::DeletionFacts facts{GuardStateOf(checks.protection), GuardStateOf(checks.readers),
-                                     GuardStateOf(checks.backup), GuardStateOf(checks.mirror)};
+  const servers::DeletionFacts facts{
+      servers::GuardStateOf(checks.protection), servers::GuardStateOf(checks.readers),
+      servers::GuardStateOf(checks.backup), servers::GuardStateOf(checks.mirror)};
   const std::array by_guard = {&checks.protection, &checks.readers, &checks.backup, &checks.mirror};
   std::vector<std::string> reasons;
   std::vector<std::string> steps;

@@ -6,13 +6,13 @@
 
 #include "absl/status/status.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/servers/volume_readers.h"
+#include "servers/checks/volume_readers.h"
 #include "servers/core/deletion_guards.h"
 
 namespace hexad::launcher {
 
 // `dir` may be null.
-LocalReaders ReadersIn(const ClusterDir* dir);
+servers::LocalReaders ReadersIn(const ClusterDir* dir);
 
 const char* OverrideFlagOf(servers::Guard guard);  // "--ignore-backup"
 

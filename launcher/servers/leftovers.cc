@@ -9,7 +9,6 @@
 #include "compute/dynamodb/api/site.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/catalog.h"
-#include "control/servers/init_scripts.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
@@ -19,6 +18,7 @@
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/core/leftover_settings.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -121,7 +121,7 @@ class NameCleaner {
 
   absl::StatusOr<VolumeId> TryRemoveServer(const AwaitsVolume& awaits) {
     ASSIGN_OR_RETURN(const std::optional<ServerSpec> spec, ReadServer());
-    const auto scripts = control::ReadInitScriptsOwner(launcher_.cluster(), name_);
+    const auto scripts = servers::ReadInitScriptsOwner(launcher_.cluster(), name_);
     if (!scripts.ok()) return CannotFindVolume(name_, scripts.status());
     servers::NameContents contents;
     if (spec) contents.server = {spec->volume_id, awaits(*spec)};
@@ -138,7 +138,7 @@ class NameCleaner {
     if (found.server && volume_)
       launcher_.options().say("removing the server of an earlier volume " + name_);
     if (found.scripts)
-      RETURN_IF_ERROR(control::RemoveInitScripts(launcher_.cluster(), name_, **scripts));
+      RETURN_IF_ERROR(servers::RemoveInitScripts(launcher_.cluster(), name_, **scripts));
     if (found.server) RETURN_IF_ERROR(ControlOf(launcher_, name_)->Remove({name_, *spec}));
     return found.owner == VolumeId() && volume_ ? volume_->id() : found.owner;
   }
@@ -186,7 +186,7 @@ absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std:
   ASSIGN_OR_RETURN(NameCleaner cleaner, NameCleaner::Lock(launcher, name));
   // Another machine may have begun a clone since.
   const auto is_newer = [dropped](const ServerSpec& spec) {
-    return AwaitsItsClone(spec) && dropped != VolumeId() && spec.volume_id != VolumeId() &&
+    return servers::AwaitsItsClone(spec) && dropped != VolumeId() && spec.volume_id != VolumeId() &&
            spec.volume_id != dropped;
   };
   RETURN_IF_ERROR(cleaner.RemoveJobs(before_stop));

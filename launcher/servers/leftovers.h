@@ -27,8 +27,9 @@ inline bool AwaitsNothing(const control::ServerSpec& /*spec*/) { return false; }
 
 // Stops and removes a server that is not the volume's, with its scripts and secrets. Returns the id under
 // which the name's settings are stored from now on; 0 if it has neither a volume nor a server.
-absl::StatusOr<compute::VolumeId> ForgetEarlierServer(Launcher& launcher, const std::string& name,
-                                                      const AwaitsVolume& awaits = AwaitsItsClone);
+absl::StatusOr<compute::VolumeId> ForgetEarlierServer(
+    Launcher& launcher, const std::string& name,
+    const AwaitsVolume& awaits = servers::AwaitsItsClone);
 
 // Call it before a volume may be created. If the name is free, it also removes its jobs and its list of
 // DynamoDB backups.

@@ -4,22 +4,22 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/servers/init_scripts.h"
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
-#include "launcher/machine/run_program.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/clones/server_home.h"
 #include "launcher/servers/metrics_port.h"
-#include "launcher/servers/users/server_filter.h"
 #include "launcher/users/allowed_users.h"
+#include "process/machine/run_program.h"
 #include "process/status_macros.h"
 #include "servers/engines/secret_store.h"
+#include "servers/server_filter.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 namespace {
 
-absl::Status CheckInternalPortFree(const SavedServer& server) {
+absl::Status CheckInternalPortFree(const servers::SavedServer& server) {
   const int port = server.spec.server_port();
   if (PortIsFree(port)) return absl::OkStatus();
   return process::Failed(absl::StatusCode::kUnavailable,
@@ -28,11 +28,11 @@ absl::Status CheckInternalPortFree(const SavedServer& server) {
                           "move it: " + process::Command({server.spec.engine, server.volume})});
 }
 
-ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shard) {
-  ShardPlace place{shard.index, shard.count, shard.group_id, shard.bus_port};
+servers::ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shard) {
+  servers::ShardPlace place{shard.index, shard.count, shard.group_id, shard.bus_port};
   for (int index = 1; index <= shard.count; ++index) {
     const control::ServerSpec peer =
-        LoadServer(dir, shard.VolumeOf(index)).value_or(SavedServer()).spec;
+        LoadServer(dir, shard.VolumeOf(index)).value_or(servers::SavedServer()).spec;
     place.addresses.push_back(
         peer.shard.bus_port == 0 ? "-"
                                  : absl::StrCat("127.0.0.1:", peer.port, "@", peer.shard.bus_port));
@@ -40,28 +40,28 @@ ShardPlace LocalShardPlace(const ClusterDir& dir, const control::ShardSpec& shar
   return place;
 }
 
-absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server,
-                                             const std::string& task = Serving().task) {
-  ASSIGN_OR_RETURN(const auto found, EngineOf(server));
-  const Engine& engine = *found;
+absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir,
+                                             const servers::SavedServer& server,
+                                             const std::string& task = servers::Serving().task) {
+  ASSIGN_OR_RETURN(const auto found, servers::EngineOf(server));
+  const servers::Engine& engine = *found;
   RETURN_IF_ERROR(CheckServerIsHome(dir, server.volume));
-  RETURN_IF_ERROR(CheckInstalled(engine, server.spec.program_dirs));
-  ASSIGN_OR_RETURN(
-      auto options,
-      SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options));
-  Serving serving = ServingOf(dir, engine, server);
+  RETURN_IF_ERROR(servers::CheckInstalled(engine, server.spec.program_dirs));
+  ASSIGN_OR_RETURN(auto options, servers::SecretStore(dir.secrets_folder(), server.volume)
+                                     .Reveal(engine, server.spec.options));
+  servers::Serving serving = ServingOf(dir, engine, server);
   serving.options = std::move(options);
   serving.task = task;
-  if (task != Serving().task) serving.users_dir.clear();  // it opens no port
+  if (task != servers::Serving().task) serving.users_dir.clear();  // it opens no port
   ASSIGN_OR_RETURN(const auto scripts,
-                   control::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
+                   servers::ReadInitScripts(ConnectionsOf(dir), server.volume, server.spec));
   serving.init_scripts = scripts.All();
   serving.shard = LocalShardPlace(dir, server.spec.shard);
-  RETURN_IF_ERROR(PrepareServerDirectories(serving));
-  absl::StatusOr<std::string> folder = std::string(kServerFolder);
+  RETURN_IF_ERROR(servers::PrepareServerDirectories(serving));
+  absl::StatusOr<std::string> folder = std::string(servers::kServerFolder);
   if (serving.user.empty()) folder = MountFolder(dir, server.volume);
   if (!folder.ok()) return folder.status();
-  ASSIGN_OR_RETURN(const auto command, CommandToServe(engine, serving));
+  ASSIGN_OR_RETURN(const auto command, servers::CommandToServe(engine, serving));
   MountSpec spec{.volume = server.volume, .folder = *folder};
   spec.volume_id = server.spec.volume_id.value();
   spec.hidden = true;
@@ -71,14 +71,14 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   spec.cache = server.spec.cache;
   spec.pauses_syncs = engine.pauses_syncs;
   spec.syncs_on_close = server.spec.shard.exists();
-  spec.lineage_file = LineageFile(serving.recipe_dir);
+  spec.lineage_file = servers::LineageFile(serving.recipe_dir);
   spec.lease = !dir.record().standbys.empty();
   return spec;
 }
 
 }  // namespace
 
-absl::Status CheckServerPortFree(const SavedServer& server) {
+absl::Status CheckServerPortFree(const servers::SavedServer& server) {
   const int port = server.spec.port;
   if (PortIsFree(port)) return absl::OkStatus();
   return process::Failed(
@@ -88,10 +88,11 @@ absl::Status CheckServerPortFree(const SavedServer& server) {
            process::Command({server.spec.engine, server.volume, "--port", "PORT"})});
 }
 
-Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server) {
-  Serving serving;
+servers::Serving ServingOf(const ClusterDir& dir, const servers::Engine& engine,
+                           const servers::SavedServer& server) {
+  servers::Serving serving;
   serving.volume = server.volume;
-  serving.user = ServerUser(engine);
+  serving.user = servers::ServerUser(engine);
   serving.users_dir = UsersDir(dir.folder());
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
@@ -105,7 +106,8 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   return serving;
 }
 
-absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
+absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local,
+                                            const servers::SavedServer& server,
                                             const std::string& candidate) {
   const ClusterDir& dir = local.dir();
   const std::string& volume = server.volume;
@@ -119,8 +121,9 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
   const ServerRun run{.candidate = candidate, .generation = server.spec.run_generation()};
   RETURN_IF_ERROR(SaveServerRun(dir, volume, run));
   ASSIGN_OR_RETURN(const auto command, MountCommand(local, spec));
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
-  ASSIGN_OR_RETURN(const auto filter, ServerFilter::Prepare(ServingOf(dir, *engine, server)));
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
+  ASSIGN_OR_RETURN(const auto filter,
+                   servers::ServerFilter::Prepare(ServingOf(dir, *engine, server)));
   auto mount = Spawn(
       {command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder(), filter.After()});
   if (!mount.ok()) return mount;
@@ -132,7 +135,7 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
   return mount;
 }
 
-absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
+absl::Status RunRecipeTask(const LocalCluster& local, const servers::SavedServer& server,
                            const std::string& task) {
   ASSIGN_OR_RETURN(MountSpec spec, PrepareServerMount(local.dir(), server, task));
   spec.lease = false;
@@ -142,10 +145,10 @@ absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
   RETURN_IF_ERROR(CheckMayMount(local, spec));
   ASSIGN_OR_RETURN(auto command, MountCommand(local, spec));
   command.insert(command.begin(), {"/usr/bin/env", UsersDirSetting(local.dir().folder())});
-  const ProgramResult result = RunProgram(command);
+  const process::ProgramResult result = process::RunProgram(command);
   if (result.ok) return absl::OkStatus();
-  const Engine& engine = *FindEngine(spec.serves);
-  RETURN_IF_ERROR(RecipeRefusal(engine, ServingOf(local.dir(), engine, server)));
+  const servers::Engine& engine = *servers::FindEngine(spec.serves);
+  RETURN_IF_ERROR(servers::RecipeRefusal(engine, ServingOf(local.dir(), engine, server)));
   return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {"its recipe failed", result.text.substr(result.text.rfind('\n') + 1), ""});

@@ -6,22 +6,24 @@
 #include "absl/status/statusor.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/server_process.h"
+#include "servers/server_process.h"
 
 namespace hexad::launcher {
 
-absl::Status CheckServerPortFree(const SavedServer& server);
+absl::Status CheckServerPortFree(const servers::SavedServer& server);
 
 // Without the options.
-Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server);
+servers::Serving ServingOf(const ClusterDir& dir, const servers::Engine& engine,
+                           const servers::SavedServer& server);
 
 // Returns the mount, without waiting for it. REQUIRES: the start lock, and the volume is not mounted.
-absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
+absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local,
+                                            const servers::SavedServer& server,
                                             const std::string& candidate);
 
 // Mounts the volume, fencing any writer, and runs this Serving::task to its end.
 // REQUIRES: the server is stopped.
-absl::Status RunRecipeTask(const LocalCluster& local, const SavedServer& server,
+absl::Status RunRecipeTask(const LocalCluster& local, const servers::SavedServer& server,
                            const std::string& task);
 
 }  // namespace hexad::launcher

@@ -18,21 +18,21 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/endpoint/pausing.h"
-#include "launcher/servers/file_lock.h"
-#include "launcher/servers/lease_return.h"
 #include "launcher/servers/local_server.h"
 #include "launcher/servers/local_supervisors.h"
-#include "launcher/servers/mount_exit.h"
-#include "launcher/servers/register_watch.h"
 #include "launcher/servers/server_specs.h"
-#include "launcher/servers/supervisor_times.h"
 #include "launcher/starter.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
+#include "process/machine/file_lock.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/endpoint/link.h"
+#include "servers/lease_return.h"
+#include "servers/mount_exit.h"
+#include "servers/register_watch.h"
 #include "servers/supervisor.h"
+#include "servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
@@ -59,14 +59,15 @@ absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume)
 
 class LocalSite final : public servers::ServerSite {
  public:
-  LocalSite(LocalCluster& local, const SavedServer& server, const SupervisorOptions& options)
+  LocalSite(LocalCluster& local, const servers::SavedServer& server,
+            const SupervisorOptions& options)
       : local_(local),
         volume_(server.volume),
         candidate_(options.candidate),
         server_(server),
         link_(local.dir().folder(), server.volume) {
     report_.pid = getpid();
-    Warn(WatchMountExits());
+    Warn(servers::WatchMountExits());
   }
 
  private:
@@ -81,8 +82,8 @@ class LocalSite final : public servers::ServerSite {
 
   // Supervision continues when a file cannot be written, as on a full disk.
   void Warn(const absl::Status& status) {
-    if (status.ok() || MonotonicMillis() < quiet_until_) return;
-    quiet_until_ = MonotonicMillis() + std::chrono::minutes(1);
+    if (status.ok() || servers::MonotonicMillis() < quiet_until_) return;
+    quiet_until_ = servers::MonotonicMillis() + std::chrono::minutes(1);
     Log(std::string(status.message()));
   }
 
@@ -96,7 +97,8 @@ class LocalSite final : public servers::ServerSite {
                                                            "", process::Command({"up"})});
     }
     RETURN_IF_ERROR(dir().Reload());
-    watch_ = std::make_unique<RegisterWatch>(control::ServerRegister(ZoneConnections(), volume_));
+    watch_ = std::make_unique<servers::RegisterWatch>(
+        control::ServerRegister(ZoneConnections(), volume_));
     return absl::OkStatus();
   }
 
@@ -109,7 +111,7 @@ class LocalSite final : public servers::ServerSite {
     return control::Connections(std::move(nodes));
   }
 
-  void ReturnLease(ServerProcess& exited) {
+  void ReturnLease(servers::ServerProcess& exited) {
     Warn(lease_return_.Send(ZoneConnections(), volume_, exited));
   }
 
@@ -120,7 +122,7 @@ class LocalSite final : public servers::ServerSite {
     Warn(copy.status());
     if (copy.ok() && copy->spec.generation >= server_.spec.generation) server_ = *copy;
     if (registered.generation <= server_.spec.generation) return;
-    server_ = SavedServer{.volume = volume_, .spec = registered};
+    server_ = servers::SavedServer{.volume = volume_, .spec = registered};
     Warn(SaveServer(dir(), server_));
   }
 
@@ -166,13 +168,13 @@ class LocalSite final : public servers::ServerSite {
   }
 
   // A user's own mount has no engine, and is left alone.
-  std::unique_ptr<ServerProcess> Track(const std::string& engine_name,
-                                       const ProcessIdentity& mount) {
-    const Engine* engine = FindEngine(engine_name);
+  std::unique_ptr<servers::ServerProcess> Track(const std::string& engine_name,
+                                                const ProcessIdentity& mount) {
+    const servers::Engine* engine = servers::FindEngine(engine_name);
     if (engine == nullptr) return nullptr;
-    return std::make_unique<ServerProcess>(
+    return std::make_unique<servers::ServerProcess>(
         *engine, ServingOf(dir(), *engine, server_),
-        MountFiles{dir().log_file(volume_), EpochFile(dir(), volume_)}, mount);
+        servers::MountFiles{dir().log_file(volume_), EpochFile(dir(), volume_)}, mount);
   }
 
   // So that we can return the lease of a mount that is killed together with its supervisor.
@@ -186,18 +188,18 @@ class LocalSite final : public servers::ServerSite {
 
   std::optional<servers::RunExit> PollExit() override {
     if (process_ == nullptr || !process_->HasExited()) return std::nullopt;
-    const Engine& engine = process_->engine();
+    const servers::Engine& engine = process_->engine();
     const pid_t mount = process_->mount().pid;
     const std::string why =
-        ExplainMountExit(mount, "its log says: " + local_.LastLogLines(volume_, 4));
+        servers::ExplainMountExit(mount, "its log says: " + local_.LastLogLines(volume_, 4));
     return servers::RunExit{
         .subject = absl::StrCat(engine.title, " on volume ", volume_),
         // Local mounts never race for the volume, so losing it during a start is a failure.
-        .was_fenced = WasFenced(mount) && has_served_,
-        .refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_)),
+        .was_fenced = servers::WasFenced(mount) && has_served_,
+        .refusal = servers::RecipeRefusal(engine, ServingOf(dir(), engine, server_)),
         .cause = {"", why, process::Command({"logs", volume_})},
-        .cause_of_failed_start = {"", why,
-                                  NextAfterFailedStart(engine, volume_, server_.spec.use_reserve)}};
+        .cause_of_failed_start = {
+            "", why, servers::NextAfterFailedStart(engine, volume_, server_.spec.use_reserve)}};
   }
 
   void ForgetRun(bool return_lease) override {
@@ -219,11 +221,11 @@ class LocalSite final : public servers::ServerSite {
     // Without a lease, only its exit rules out stale reads.
     if (peer_runs && !peer_process_->has_lease()) return absl::OkStatus();
     const bool lingers = peer_runs || !PortIsFree(server_.spec.server_port());
-    if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
+    if (lingers && servers::MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
     const std::optional<absl::Status> allowed = IsPlainWake() ? absl::OkStatus() : permit();
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
-    FileLock lock = StartLock(dir(), volume_);
+    process::FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
     if (!locked.value_or(false)) {
       Warn(ResumeLockHolder(dir(), lock.path()));
@@ -259,8 +261,8 @@ class LocalSite final : public servers::ServerSite {
     link_.Offer({.generation = seen.run_generation,
                  .port = server_.spec.server_port(),
                  .pids = process_->Pids()});
-    if (link_.is_connected() || MonotonicMillis() < restart_endpoint_at_) return;
-    restart_endpoint_at_ = MonotonicMillis() + kEndpointRestartInterval;
+    if (link_.is_connected() || servers::MonotonicMillis() < restart_endpoint_at_) return;
+    restart_endpoint_at_ = servers::MonotonicMillis() + kEndpointRestartInterval;
     if (access(RestartMarker(dir(), kEndpoint).c_str(), F_OK) == 0 &&
         dir().StateOf(kEndpoint) == ProcessState::kDown) {
       Warn(SpawnEndpoint(local_).status());
@@ -268,7 +270,8 @@ class LocalSite final : public servers::ServerSite {
   }
 
   bool Publish(const servers::SupervisorState& state) override {
-    if (state.action != Action::kStart) port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+    if (state.action != Action::kStart)
+      port_free_by_ = servers::MonotonicMillis() + kPortReleaseTimeout;
     TellEndpoint(state.seen, state.phase);
     report_.generation = state.seen.generation;
     report_.phase = state.phase;
@@ -297,23 +300,25 @@ class LocalSite final : public servers::ServerSite {
   LocalCluster& local_;
   const std::string volume_;
   const std::string candidate_;
-  SavedServer server_;
+  servers::SavedServer server_;
   endpoint::BackendLink link_;
   bool has_served_ = false;  // process_
   bool stops_after_drain_ = false;
   process::Millis restart_endpoint_at_{};
-  std::unique_ptr<RegisterWatch> watch_;
-  std::unique_ptr<ServerProcess> process_;       // that we are responsible for
-  std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
+  std::unique_ptr<servers::RegisterWatch> watch_;
+  std::unique_ptr<servers::ServerProcess> process_;  // that we are responsible for
+  std::unique_ptr<servers::ServerProcess>
+      peer_process_;  // that another candidate is responsible for
   std::filesystem::file_time_type record_written_;
-  LeaseReturn lease_return_;
+  servers::LeaseReturn lease_return_;
   servers::ServerReport report_;
   std::string published_;
-  process::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+  process::Millis port_free_by_ = servers::MonotonicMillis() + kPortReleaseTimeout;
   process::Millis quiet_until_{};
 };
 
-absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
+absl::StatusOr<servers::SavedServer> FetchServerToSupervise(LocalCluster& local,
+                                                            const std::string& volume) {
   ASSIGN_OR_RETURN(const auto lock, local.Lock());
   // In a copied directory, the nodes' addresses lead to the original cluster.
   if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
@@ -335,7 +340,7 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   }
   ASSIGN_OR_RETURN(const auto server, options.detached ? LoadServer(dir, volume)
                                                        : FetchServerToSupervise(local, volume));
-  FileLock lock(absl::StrCat(dir.server_folder(volume), "/", options.candidate, ".lock"));
+  process::FileLock lock(absl::StrCat(dir.server_folder(volume), "/", options.candidate, ".lock"));
   for (bool first = true;; first = false) {
     if (local.options().interrupted()) return absl::OkStatus();
     ASSIGN_OR_RETURN(const auto locked, lock.TryAcquire());
@@ -344,7 +349,7 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
         absl::StrCat("volume ", volume, " already has a supervisor for ", options.candidate);
     if (options.detached) return process::Refused({taken, "", process::Command({"status"})});
     if (first) local.options().say(taken + "; this one takes over if it exits");
-    std::this_thread::sleep_for(kSteadyTick);
+    std::this_thread::sleep_for(servers::kSteadyTick);
   }
   const auto self = Inspect(getpid());
   if (!self) return absl::InternalError("cannot read /proc/self");
@@ -354,7 +359,8 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
     return absl::OkStatus();
   RETURN_IF_ERROR(dir.Remember(name, self->identity));
   LocalSite site(local, server, options);
-  return servers::Supervisor(site, options.check, MonotonicMillis).Run(local.options().interrupted);
+  return servers::Supervisor(site, options.check, servers::MonotonicMillis)
+      .Run(local.options().interrupted);
 }
 
 }  // namespace hexad::launcher

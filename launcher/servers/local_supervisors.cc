@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/restart_loop.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/file_lock.h"
+#include "process/machine/file_lock.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
 #include "servers/engines/engine.h"
@@ -80,7 +80,7 @@ absl::Status SignalSupervisors(const ClusterDir& dir, const ProcessNames& names,
 // A supervisor that was killed has left its files. One that a later command has started keeps them.
 absl::Status CleanUpReplica(const ClusterDir& dir, const ReplicaId& replica) {
   if (access(ReplicaLockFile(dir, replica).c_str(), F_OK) != 0) return absl::OkStatus();
-  FileLock lock(ReplicaLockFile(dir, replica));
+  process::FileLock lock(ReplicaLockFile(dir, replica));
   const auto locked = lock.TryAcquire();
   return locked.value_or(false) ? RemoveReplicaState(dir, replica) : locked.status();
 }
@@ -173,7 +173,7 @@ absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
         }
         return false;
       }
-      const Engine* engine = FindEngine(mount.serves);
+      const servers::Engine* engine = servers::FindEngine(mount.serves);
       local.options().say(absl::StrCat(
           engine == nullptr ? mount.serves : engine->title, " on volume ", mount.name,
           std::chrono::steady_clock::now() < overdue

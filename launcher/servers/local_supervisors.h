@@ -9,7 +9,7 @@
 #include "launcher/local_cluster.h"
 #include "launcher/mounts.h"
 #include "launcher/replicas/replica_id.h"
-#include "launcher/servers/file_lock.h"
+#include "process/machine/file_lock.h"
 
 namespace hexad::launcher {
 
@@ -20,8 +20,8 @@ absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& vol
 absl::Status StopReplicas(const LocalCluster& local, const std::vector<ReplicaId>& replicas);
 
 // Only its holder may start the volume's server. Candidates on one machine share a port and files.
-inline FileLock StartLock(const ClusterDir& dir, const std::string& volume) {
-  return FileLock(dir.server_folder(volume) + "/start.lock");
+inline process::FileLock StartLock(const ClusterDir& dir, const std::string& volume) {
+  return process::FileLock(dir.server_folder(volume) + "/start.lock");
 }
 
 // In two steps, so that servers stop in parallel and the wait needs no lock.

@@ -40,7 +40,8 @@ absl::StatusOr<uint64_t> FindLastCommit(const Launcher& launcher, const std::str
 }
 
 // The backtrack is only for half-converted data, which no version starts. PostgreSQL's recipe needs none.
-absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, uint64_t undo_lsn) {
+absl::Status RestartOldVersion(Launcher& launcher, const servers::ServerRequest& plain,
+                               uint64_t undo_lsn) {
   launcher.options().say("the upgrade failed; starting the old version");
   absl::Status started = Serve(launcher, plain).status();
   if (!absl::IsFailedPrecondition(started) || plain.engine == "postgres") return started;
@@ -53,9 +54,9 @@ absl::Status RestartOldVersion(Launcher& launcher, const ServerRequest& plain, u
 
 }  // namespace
 
-absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
+absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, servers::ServerRequest request,
                                              const std::string& version) {
-  const ServerRequest plain{
+  const servers::ServerRequest plain{
       .engine = request.engine, .volume = request.volume, .program_dir = request.program_dir};
   RETURN_IF_ERROR(CheckMajorVersion(request.engine, version));
   // Only a backtrack could undo a failure.
@@ -70,7 +71,7 @@ absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest r
   absl::Status upgraded = Serve(launcher, request).status();
   if (upgraded.ok()) {
     // Standbys still have the request, and would repeat the upgrade after a backtrack.
-    ASSIGN_OR_RETURN(const RunningServer server, Serve(launcher, plain));
+    ASSIGN_OR_RETURN(const servers::RunningServer server, Serve(launcher, plain));
     return UpgradedServer{server, interrupted.version == version ? interrupted.lsn : lsn};
   }
   // Unless the failure has stopped it, the upgrade continues, or the new version has clients.

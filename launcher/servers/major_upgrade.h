@@ -10,12 +10,12 @@
 namespace hexad::launcher {
 
 struct UpgradedServer {
-  RunningServer server;
+  servers::RunningServer server;
   uint64_t undo_lsn = 0;  // the last commit before this command, or before the one that it repeats
 };
 
 // `request` may also change settings. If the upgrade fails, the old version runs again with its own.
-absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, ServerRequest request,
+absl::StatusOr<UpgradedServer> UpgradeServer(Launcher& launcher, servers::ServerRequest request,
                                              const std::string& version);
 
 }  // namespace hexad::launcher

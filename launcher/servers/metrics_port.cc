@@ -9,8 +9,8 @@
 #include "launcher/machine/ports.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/file_lock.h"
 #include "launcher/servers/server_ports.h"
+#include "process/machine/file_lock.h"
 #include "process/wait.h"
 #include "process/write_file.h"
 
@@ -57,7 +57,7 @@ absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& 
   const int previous = SavedMetricsPort(dir, volume);
   if (IsMetricsPortAvailable(dir, PortsOfOtherServers(dir, volume), previous)) return previous;
 
-  FileLock lock(dir.folder() + "/pids/metrics-ports.lock");  // servers start concurrently
+  process::FileLock lock(dir.folder() + "/pids/metrics-ports.lock");  // servers start concurrently
   absl::Status done =
       process::WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
                          [&] { return lock.TryAcquire(); });

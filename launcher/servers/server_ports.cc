@@ -23,7 +23,7 @@ std::array<int*, 6> PortsOf(control::ServerSpec& spec) {
 
 class PortChooser {
  public:
-  PortChooser(const ClusterDir& dir, control::ServerSpec own, const control::RetiredPorts& retired)
+  PortChooser(const ClusterDir& dir, control::ServerSpec own, const servers::RetiredPorts& retired)
       : dir_(dir), retired_(retired) {
     for (const int* port : PortsOf(own)) taken_.insert(*port);
     for (const std::string& volume : ServerNames(dir)) {
@@ -33,7 +33,7 @@ class PortChooser {
     }
   }
 
-  void TakeBack(SavedServer& server) {
+  void TakeBack(servers::SavedServer& server) {
     std::vector<int> blocks = ExtraPortBlocks(dir_.folder());
     blocks.push_back(dir_.record().port_block);
     retired_.GiveBack(server.volume, server.spec, [&](int port) {
@@ -62,7 +62,7 @@ class PortChooser {
   bool TakeIfFree(int port) { return taken_.insert(port).second && PortIsFree(port); }
 
   const ClusterDir& dir_;
-  const control::RetiredPorts& retired_;
+  const servers::RetiredPorts& retired_;
   std::set<int> taken_;
 };
 
@@ -82,8 +82,8 @@ absl::StatusOr<int> FindExtraPort(const ClusterDir& dir, PortRange range,
   }
 }
 
-absl::Status AssignServerPorts(const ClusterDir& dir, SavedServer& server,
-                               const control::RetiredPorts& retired) {
+absl::Status AssignServerPorts(const ClusterDir& dir, servers::SavedServer& server,
+                               const servers::RetiredPorts& retired) {
   control::EndpointSpec& endpoint = server.spec.endpoint;
   const bool has_readers = endpoint.replicas > 0;
   PortChooser chooser(dir, server.spec, retired);

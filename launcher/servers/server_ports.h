@@ -6,9 +6,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "control/servers/retired_ports.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
+#include "servers/settings/retired_ports.h"
 
 namespace hexad::launcher {
 
@@ -29,8 +29,8 @@ absl::StatusOr<int> FindExtraPort(const ClusterDir& dir, PortRange range,
 
 // Fills in the ports that the spec needs and lacks. If the server is down, it also replaces an internal
 // port that another program has taken. REQUIRES: the cluster's lock.
-absl::Status AssignServerPorts(const ClusterDir& dir, SavedServer& server,
-                               const control::RetiredPorts& retired = {});
+absl::Status AssignServerPorts(const ClusterDir& dir, servers::SavedServer& server,
+                               const servers::RetiredPorts& retired = {});
 
 // Moves servers out of extra blocks that now belong to another cluster, as in a copied directory.
 // REQUIRES: the cluster's lock.

@@ -5,15 +5,15 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/servers/clones/copied_directory.h"
 #include "launcher/servers/clones/server_home.h"
-#include "launcher/servers/server_process.h"
 #include "process/status_macros.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
+#include "servers/server_process.h"
 
 namespace hexad::launcher {
 namespace {
 
-absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
+absl::Status PublishServer(const LocalCluster& local, servers::SavedServer& server) {
   const auto written = control::ServerRegister(local.cluster(), server.volume).Write(server.spec);
   if (!written.ok()) {
     local.options().say(absl::StrCat("the server settings of volume ", server.volume,
@@ -27,11 +27,12 @@ absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
   return SaveServer(local.dir(), server);
 }
 
-absl::StatusOr<SavedServer> SyncWithRegister(LocalCluster& local, const std::string& volume) {
+absl::StatusOr<servers::SavedServer> SyncWithRegister(LocalCluster& local,
+                                                      const std::string& volume) {
   auto copy = LoadServer(local.dir(), volume);
   const auto registered = control::ServerRegister(local.cluster(), volume).Read();
   if (registered.ok() && (!copy.ok() || registered->generation > copy->spec.generation)) {
-    SavedServer server{.volume = volume, .spec = *registered};
+    servers::SavedServer server{.volume = volume, .spec = *registered};
     RETURN_IF_ERROR(SaveServer(local.dir(), server));
     return server;
   }
@@ -52,10 +53,9 @@ absl::Status MigrateServers(LocalCluster& local) {
   ClusterRecord record = local.record();
   for (const LegacyServer& old : record.legacy_servers) {
     ASSIGN_OR_RETURN(auto server, LoadServer(local.dir(), old.volume));
-    ASSIGN_OR_RETURN(const auto engine, EngineOf(server));
-    ASSIGN_OR_RETURN(
-        auto options,
-        SecretStore(local.dir().secrets_folder(), old.volume).Conceal(*engine, old.options));
+    ASSIGN_OR_RETURN(const auto engine, servers::EngineOf(server));
+    ASSIGN_OR_RETURN(auto options, servers::SecretStore(local.dir().secrets_folder(), old.volume)
+                                       .Conceal(*engine, old.options));
     server.spec.options = std::move(options);
     RETURN_IF_ERROR(SaveServer(local.dir(), server));
   }
@@ -63,15 +63,15 @@ absl::Status MigrateServers(LocalCluster& local) {
   return local.Save(record);
 }
 
-absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& volume) {
+absl::StatusOr<servers::SavedServer> SyncServer(LocalCluster& local, const std::string& volume) {
   RETURN_IF_ERROR(MigrateServers(local));
-  ASSIGN_OR_RETURN(SavedServer server, SyncWithRegister(local, volume));
+  ASSIGN_OR_RETURN(servers::SavedServer server, SyncWithRegister(local, volume));
   RETURN_IF_ERROR(
       LeaveOriginalDirectory(local, server, [&] { return CommitServer(local, server); }));
   return server;
 }
 
-absl::Status CommitServer(const LocalCluster& local, SavedServer& server) {
+absl::Status CommitServer(const LocalCluster& local, servers::SavedServer& server) {
   ++server.spec.generation;
   RETURN_IF_ERROR(SaveServer(local.dir(), server));
   RETURN_IF_ERROR(RecordServerHome(local.dir(), server.volume));

@@ -16,9 +16,9 @@ absl::Status MigrateServers(LocalCluster& local);
 
 // Migrates, then replaces the older of register and copy with the newer. Without a quorum it returns
 // the copy. NOT_FOUND if neither exists.
-absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& volume);
+absl::StatusOr<servers::SavedServer> SyncServer(LocalCluster& local, const std::string& volume);
 
 // Stores `server` as its next generation.
-absl::Status CommitServer(const LocalCluster& local, SavedServer& server);
+absl::Status CommitServer(const LocalCluster& local, servers::SavedServer& server);
 
 }  // namespace hexad::launcher

@@ -33,10 +33,10 @@ auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(f
   return function();
 }
 
-absl::Status CheckLocalPaths(const ServerRequest& request) {
+absl::Status CheckLocalPaths(const servers::ServerRequest& request) {
   const std::string& directory = request.program_dir;
-  const Engine& engine = *FindEngine(request.engine);
-  if (directory.empty() || directory == kDefaultPrograms) return absl::OkStatus();
+  const servers::Engine& engine = *servers::FindEngine(request.engine);
+  if (directory.empty() || directory == servers::kDefaultPrograms) return absl::OkStatus();
   if (directory.find_first_of("\n\"\\") != std::string::npos)
     return process::WrongUsage(
         {"--bin has a line break, a double quote or a backslash", "", "rename that directory"});
@@ -46,7 +46,7 @@ absl::Status CheckLocalPaths(const ServerRequest& request) {
        "give --bin the directory of " + engine.program.substr(engine.program.rfind('/') + 1)});
 }
 
-absl::Status CheckPathsOnHosts(const ServerRequest& request) {
+absl::Status CheckPathsOnHosts(const servers::ServerRequest& request) {
   if (!request.cache.directory.empty()) {
     return process::Refused({"--cache-dir does not apply to a cluster on hosts",
                              "each host chooses its own directory",
@@ -60,18 +60,19 @@ absl::Status CheckPathsOnHosts(const ServerRequest& request) {
            ", and join each host"});
 }
 
-absl::StatusOr<RunningServer> DescribeLocalServer(const ClusterDir& dir,
-                                                  const SavedServer& server) {
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+absl::StatusOr<servers::RunningServer> DescribeLocalServer(const ClusterDir& dir,
+                                                           const servers::SavedServer& server) {
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
   const std::string recipe_dir = ServingOf(dir, *engine, server).recipe_dir;
-  const bool imported = ServesImportedData(recipe_dir);
-  return RunningServer{.volume = server.volume,
-                       .spec = server.spec,
-                       .address = server.address(),
-                       .connect = ConnectAsSuperuser(*engine, recipe_dir, server.spec.port) +
-                                  (imported ? engine->password_flag : ""),
-                       .is_imported = imported,
-                       .url = UrlAsSuperuser(*engine, recipe_dir, server.spec.port)};
+  const bool imported = servers::ServesImportedData(recipe_dir);
+  return servers::RunningServer{
+      .volume = server.volume,
+      .spec = server.spec,
+      .address = server.address(),
+      .connect = servers::ConnectAsSuperuser(*engine, recipe_dir, server.spec.port) +
+                 (imported ? engine->password_flag : ""),
+      .is_imported = imported,
+      .url = servers::UrlAsSuperuser(*engine, recipe_dir, server.spec.port)};
 }
 
 // Returns whether the server should run.
@@ -93,12 +94,12 @@ absl::StatusOr<bool> ResumeServer(Launcher& launcher, const std::string& volume)
 
 }  // namespace
 
-absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request) {
-  RETURN_IF_ERROR(CheckEndpointSupported(request.engine, request.endpoint));
+absl::Status CheckServerRequest(const Launcher& launcher, const servers::ServerRequest& request) {
+  RETURN_IF_ERROR(servers::CheckEndpointSupported(request.engine, request.endpoint));
   RETURN_IF_ERROR(launcher.record().on_hosts() ? CheckPathsOnHosts(request)
                                                : CheckLocalPaths(request));
   const auto saved = FindServerSpec(launcher, request.volume);
-  if (saved.ok() && AwaitsItsClone(*saved) &&
+  if (saved.ok() && servers::AwaitsItsClone(*saved) &&
       absl::IsNotFound(control::FindVolume(launcher.cluster(), request.volume).status())) {
     return process::Refused({"the clone " + request.volume + " is unfinished", "",
                              "repeat the command that began it, or: " +
@@ -107,12 +108,13 @@ absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& r
   return absl::OkStatus();
 }
 
-absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request) {
-  RETURN_IF_ERROR(PrepareName(launcher, request.volume, AwaitsItsClone).status());
+absl::StatusOr<servers::RunningServer> Serve(Launcher& launcher,
+                                             const servers::ServerRequest& request) {
+  RETURN_IF_ERROR(PrepareName(launcher, request.volume, servers::AwaitsItsClone).status());
   const auto site = ControlOf(launcher, request.volume);
-  RunningServer running;
+  servers::RunningServer running;
   // It writes a clone's password files, which must not wait for the replicas.
-  const auto describe = [&](const ObservedServer& seen) -> absl::Status {
+  const auto describe = [&](const servers::ObservedServer& seen) -> absl::Status {
     ASSIGN_OR_RETURN(running,
                      launcher.record().on_hosts()
                          ? DescribeServerOnHosts(launcher, seen)
@@ -127,8 +129,9 @@ absl::Status StopServer(Launcher& launcher, const std::string& engine, const std
   return StopServer(ContextOf(launcher, *ControlOf(launcher, volume)), engine, volume);
 }
 
-absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
-                                                    const v1::Target& target) {
+absl::StatusOr<servers::BacktrackResult> BacktrackWithServer(Launcher& launcher,
+                                                             const std::string& volume,
+                                                             const v1::Target& target) {
   return BacktrackWithServer(ContextOf(launcher, *ControlOf(launcher, volume)), volume, [&] {
     return launcher.record().on_hosts() ? control::Backtrack(launcher.cluster(), volume, target)
                                         : Backtrack(launcher, volume, target);
@@ -146,7 +149,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   for (const std::string& volume : volumes) {
     const auto entry = cluster->Find(volume);
     const control::ServerSpec spec =
-        LoadServer(launcher.dir(), volume).value_or(SavedServer()).spec;
+        LoadServer(launcher.dir(), volume).value_or(servers::SavedServer()).spec;
     if (entry.ok() ? !entry->policy.Owns(spec.volume_id) : absl::IsNotFound(entry.status())) {
       if (const auto gone = ForgetEarlierServer(launcher, volume); !gone.ok())
         launcher.Add(gone.status());
@@ -158,7 +161,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
     if (runs.value_or(false)) awaited[volume] = std::move(site);
   }
   for (const auto& [volume, site] : awaited) {
-    absl::Status started = AwaitStart(ContextOf(launcher, *site), {volume}).status();
+    absl::Status started = servers::AwaitStart(ContextOf(launcher, *site), {volume}).status();
     if (absl::IsCancelled(started)) return started;
     if (const absl::Status role =
             started.ok() ? started : control::CheckPrimary(launcher.cluster(), volume);

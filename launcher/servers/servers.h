@@ -15,13 +15,15 @@
 namespace hexad::launcher {
 
 // Refuses what the engine or the site does not support.
-absl::Status CheckServerRequest(const Launcher& launcher, const ServerRequest& request);
+absl::Status CheckServerRequest(const Launcher& launcher, const servers::ServerRequest& request);
 
 // It also wakes a paused local server.
-absl::StatusOr<RunningServer> Serve(Launcher& launcher, const ServerRequest& request);
+absl::StatusOr<servers::RunningServer> Serve(Launcher& launcher,
+                                             const servers::ServerRequest& request);
 absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
-absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
-                                                    const v1::Target& target);
+absl::StatusOr<servers::BacktrackResult> BacktrackWithServer(Launcher& launcher,
+                                                             const std::string& volume,
+                                                             const v1::Target& target);
 
 // The rest is for a local cluster.
 struct StartedServers {

@@ -10,12 +10,13 @@
 
 namespace hexad::launcher {
 
-inline std::unique_ptr<ServerControl> ControlOf(Launcher& launcher, const std::string& volume) {
+inline std::unique_ptr<servers::ServerControl> ControlOf(Launcher& launcher,
+                                                         const std::string& volume) {
   if (launcher.record().on_hosts()) return std::make_unique<HostControl>(launcher, volume);
   return std::make_unique<LocalControl>(launcher, volume);
 }
 
-inline CommandContext ContextOf(const Launcher& launcher, ServerControl& site) {
+inline servers::CommandContext ContextOf(const Launcher& launcher, servers::ServerControl& site) {
   return {site, launcher.options().say, launcher.options().interrupted};
 }
 

@@ -3,9 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "control/servers/init_scripts.h"
 #include "launcher/servers/hosts/host_control.h"
-#include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/leftovers.h"
 #include "launcher/servers/options/branch_logins.h"
 #include "launcher/servers/server_specs.h"
@@ -13,6 +11,8 @@
 #include "process/status_macros.h"
 #include "servers/engines/saved_options.h"
 #include "servers/engines/secret_store.h"
+#include "servers/hosts/host_spec.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -23,41 +23,40 @@ absl::StatusOr<control::ServerSpec> CurrentSpec(Launcher& launcher, const std::s
     return control::ServerRegister(launcher.cluster(), volume).Read();
   if (!HasServer(launcher.dir(), volume)) return absl::NotFoundError("it has no server");
   ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
-  ASSIGN_OR_RETURN(const SavedServer server, SyncServer(launcher, volume));
+  ASSIGN_OR_RETURN(const servers::SavedServer server, SyncServer(launcher, volume));
   return server.spec;
 }
 
 // References stay, so that the server refuses to start instead of dropping a password.
-absl::StatusOr<std::vector<std::string>> SaveStoppedServerLocally(Launcher& launcher,
-                                                                  const SavedServer& settings) {
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerLocally(
+    Launcher& launcher, const servers::SavedServer& settings) {
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(settings));
   ASSIGN_OR_RETURN(const auto lock, launcher.Lock());
   const auto known = SyncServer(launcher, settings.volume);
   if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
-  SavedServer server{.volume = settings.volume};
+  servers::SavedServer server{.volume = settings.volume};
   if (known.ok()) server.spec = known->spec;
   if (!settings.spec.program_dirs.empty()) server.spec.program_dirs = settings.spec.program_dirs;
-  RETURN_IF_ERROR(AdoptSettings(settings.spec, server.spec));
+  RETURN_IF_ERROR(servers::AdoptSettings(settings.spec, server.spec));
   std::vector<std::string>& options = server.spec.options;
-  const std::vector<std::string> references = TakeReferences(options);
-  ASSIGN_OR_RETURN(
-      options,
-      SecretStore(launcher.dir().secrets_folder(), server.volume).Conceal(*engine, options));
+  const std::vector<std::string> references = servers::TakeReferences(options);
+  ASSIGN_OR_RETURN(options, servers::SecretStore(launcher.dir().secrets_folder(), server.volume)
+                                .Conceal(*engine, options));
   options.insert(options.end(), references.begin(), references.end());
   if (!known.ok() || known->spec != server.spec) RETURN_IF_ERROR(CommitServer(launcher, server));
   return std::vector<std::string>();
 }
 
 // Hosts have no secret files, and their servers require a password in any case.
-absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& launcher,
-                                                                  const SavedServer& settings) {
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(settings));
+absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(
+    Launcher& launcher, const servers::SavedServer& settings) {
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(settings));
   ASSIGN_OR_RETURN(const control::ServerSpec old,
                    ReadSpecToReplace(launcher.cluster(), settings.volume));
   control::ServerSpec spec = old;
-  RETURN_IF_ERROR(AdoptSettings(settings.spec, spec));
+  RETURN_IF_ERROR(servers::AdoptSettings(settings.spec, spec));
   if (old.port == 0) spec.origin = settings.spec.origin;
-  std::vector<std::string> warnings = RemoveCredentials(*engine, spec.options);
+  std::vector<std::string> warnings = servers::RemoveCredentials(*engine, spec.options);
   if (spec != old)
     RETURN_IF_ERROR(
         control::ServerRegister(launcher.cluster(), settings.volume).Advance(spec).status());
@@ -67,14 +66,14 @@ absl::StatusOr<std::vector<std::string>> SaveStoppedServerOnHosts(Launcher& laun
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
-                                                           const SavedServer& settings) {
+                                                           const servers::SavedServer& settings) {
   return launcher.record().on_hosts() ? SaveStoppedServerOnHosts(launcher, settings)
                                       : SaveStoppedServerLocally(launcher, settings);
 }
 
 absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launcher,
-                                                               SavedServer& server,
-                                                               control::InitScripts scripts) {
+                                                               servers::SavedServer& server,
+                                                               servers::InitScripts scripts) {
   compute::VolumeId& id = server.spec.volume_id;
   if (id == compute::VolumeId()) {
     ASSIGN_OR_RETURN(id, ForgetEarlierServer(launcher, server.volume));
@@ -83,7 +82,7 @@ absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launche
   scripts.volume_id = id;
   server.spec.has_init_sql = !scripts.All().empty();
   if (server.spec.has_init_sql)
-    RETURN_IF_ERROR(control::WriteInitScripts(launcher.cluster(), server.volume, scripts));
+    RETURN_IF_ERROR(servers::WriteInitScripts(launcher.cluster(), server.volume, scripts));
   return SaveStoppedServer(launcher, server);
 }
 
@@ -91,22 +90,22 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
                            const OwnSettings& own) {
   const auto known = CurrentSpec(launcher, parent);
   if (!known.ok()) return absl::IsNotFound(known.status()) ? absl::OkStatus() : known.status();
-  SavedServer server{.volume = clone, .spec = *known};
+  servers::SavedServer server{.volume = clone, .spec = *known};
   if (known->origin.empty() && known->port != 0) server.spec.origin = parent;
   server.spec.shard = own.shard;
   server.spec.volume_id = own.volume_id;
   server.spec.cloning_from = own.cloning_from;
   ASSIGN_OR_RETURN(const auto scripts,
-                   control::ReadInitScripts(launcher.cluster(), parent, *known));
-  const control::InitScripts all{scripts.All(), own.init_sql};
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+                   servers::ReadInitScripts(launcher.cluster(), parent, *known));
+  const servers::InitScripts all{scripts.All(), own.init_sql};
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
   // With the parent's references, the clone refuses to start instead of dropping a password.
   const auto options =
-      SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
+      servers::SecretStore(launcher.dir().secrets_folder(), parent).Reveal(*engine, known->options);
   const auto with_own = [&](const std::vector<std::string>& inherited) {
     if (!own.options) return inherited;
-    return OptionsAfterReset(*engine, {*own.options, HasSavedLoginRules(launcher, clone)},
-                             inherited);
+    return servers::OptionsAfterReset(*engine, {*own.options, HasSavedLoginRules(launcher, clone)},
+                                      inherited);
   };
   server.spec.options = with_own(options.ok() ? engine->OptionsOfClone(*options) : known->options);
   const auto warnings = SaveServerWithScripts(launcher, server, all);
@@ -122,15 +121,15 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
 absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
     Launcher& launcher, const std::string& volume, const control::ServerSpec& original,
     const std::vector<std::string>& init_sql) {
-  SavedServer server{.volume = volume, .spec = {.engine = original.engine}};
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+  servers::SavedServer server{.volume = volume, .spec = {.engine = original.engine}};
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
   std::vector<std::string> options = original.options;
-  const std::vector<std::string> lost = TakeReferences(options);
+  const std::vector<std::string> lost = servers::TakeReferences(options);
   server.spec.options = engine->OptionsOfClone(options);
   std::vector<std::string> warnings;
   for (const std::string& reference : lost) {
-    const std::string name = ConcealedOptionName(reference).value_or("");
-    if (std::ranges::count(engine->in_a_clone, name, &Setting::name) > 0) continue;
+    const std::string name = servers::ConcealedOptionName(reference).value_or("");
+    if (std::ranges::count(engine->in_a_clone, name, &servers::Setting::name) > 0) continue;
     server.spec.options.push_back(reference);
     warnings.push_back(absl::StrCat("the backup lacks the value of the option ", name,
                                     "; pass it again: ", process::Command({engine->name, volume}),

@@ -5,21 +5,21 @@
 #include <string>
 #include <vector>
 
-#include "control/servers/init_scripts.h"
 #include "launcher/servers/servers.h"
+#include "servers/settings/init_scripts.h"
 
 namespace hexad::launcher {
 
 // Marks the server as stopped, and gives it the engine, options and origin of `settings`. Returns a
 // warning for each option that this site cannot store. It can be repeated.
 absl::StatusOr<std::vector<std::string>> SaveStoppedServer(Launcher& launcher,
-                                                           const SavedServer& settings);
+                                                           const servers::SavedServer& settings);
 
 // Stores the scripts, if there are any, and then calls SaveStoppedServer. Unless the spec names its volume,
 // they are for the one that has the name now.
 absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launcher,
-                                                               SavedServer& server,
-                                                               control::InitScripts scripts);
+                                                               servers::SavedServer& server,
+                                                               servers::InitScripts scripts);
 
 // What a clone does not get from its parent.
 struct OwnSettings {

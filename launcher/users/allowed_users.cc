@@ -13,8 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "launcher/users/accounts.h"
 #include "process/status_macros.h"
+#include "process/users/accounts.h"
 #include "process/users/own_filter.h"
 #include "process/users/peer_user.h"
 
@@ -34,8 +34,8 @@ process::Problem ExplainRefusal(const process::Refusal& refusal, AllowedUsers al
   const bool is_known = refusal.user != process::kUnknownUser;
   process::Problem story;
   story.what = absl::StrCat(
-      is_known ? "user " + AccountName(refusal.user) : "an unidentified user", " was refused at ",
-      refusal.port == 0 ? "a Unix socket" : absl::StrCat("port ", refusal.port),
+      is_known ? "user " + process::AccountName(refusal.user) : "an unidentified user",
+      " was refused at ", refusal.port == 0 ? "a Unix socket" : absl::StrCat("port ", refusal.port),
       absl::FormatTime(" at %H:%M UTC", absl::FromUnixSeconds(refusal.time_s),
                        absl::UTCTimeZone()));
   if (refusal.service != process::Service::kDatabase) {
@@ -68,7 +68,7 @@ absl::StatusOr<AllowedUsers> AllowedUsers::Parse(const std::string& list) {
   }
   AllowedUsers allowed;
   for (const std::string& name : names) {
-    uid_t id = AccountId(name).value_or(process::kUnknownUser);
+    uid_t id = process::AccountId(name).value_or(process::kUnknownUser);
     if (id == process::kUnknownUser &&
         (!absl::SimpleAtoi(name, &id) || id == process::kUnknownUser)) {
       return process::WrongUsage({"this machine has no user " + name, "", kUsage});
@@ -114,7 +114,7 @@ std::vector<std::string> AllowedUsers::Names() const {
   if (all) return {"all"};
   std::vector<std::string> names;
   names.reserve(ids.size());
-  for (const uid_t id : ids) names.push_back(AccountName(id));
+  for (const uid_t id : ids) names.push_back(process::AccountName(id));
   return names;
 }
 
@@ -142,9 +142,9 @@ std::vector<RefusedUser> RefusedUsers(const std::string& cluster_dir) {
     if (refusal.time_s < now - kRefusalShownForS || filter.Admits(refusal.user, refusal.service)) {
       continue;
     }
-    refused.push_back({refusal.user == process::kUnknownUser ? "" : AccountName(refusal.user),
-                       refusal.port, refusal.time_s,
-                       ExplainRefusal(refusal, AllowedUsers::Load(cluster_dir))});
+    refused.push_back(
+        {refusal.user == process::kUnknownUser ? "" : process::AccountName(refusal.user),
+         refusal.port, refusal.time_s, ExplainRefusal(refusal, AllowedUsers::Load(cluster_dir))});
   }
   return refused;
 }

@@ -1,7 +1,7 @@
 // hexad-user-filter.so: applies a UserFilter to all that a stock server or PgBouncer accepts.
 //
 // The server's user may be unable to reach Hexad's directories, so it inherits descriptors
-// (launcher/servers/users/server_filter.h). The library is loaded as /proc/self/fd/N, and those of the
+// (servers/server_filter.h). The library is loaded as /proc/self/fd/N, and those of the
 // filter follow N. Without them, it cannot identify a client, and admits none.
 #include <dlfcn.h>
 #include <fcntl.h>

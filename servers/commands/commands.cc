@@ -13,7 +13,7 @@
 #include "servers/core/replica_lease.h"
 #include "servers/supervisor_core.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 void SayIfFailed(const CommandContext& context, const absl::Status& status) {
@@ -22,13 +22,13 @@ void SayIfFailed(const CommandContext& context, const absl::Status& status) {
 
 // Whether a failed start rolls new settings back. After an interruption or a timeout, the server may
 // still be recovering, and a host that is not heard may be starting it.
-bool BlamesSettings(const absl::Status& start, const servers::ServerView& view) {
+bool BlamesSettings(const absl::Status& start, const ServerView& view) {
   if (absl::IsFailedPrecondition(start)) return true;
   if (!view.limits.may_start_elsewhere)
     return !absl::IsCancelled(start) && !absl::IsDeadlineExceeded(start);
   // One host may fail while another never tries.
   return (absl::IsUnavailable(start) || absl::IsDeadlineExceeded(start)) &&
-         std::ranges::any_of(view.reports, [&](const servers::ServerReport& one) {
+         std::ranges::any_of(view.reports, [&](const ServerReport& one) {
            return one.generation == view.spec.generation && one.has_failed();
          });
 }
@@ -107,16 +107,16 @@ absl::StatusOr<ObservedServer> AwaitCondition(const CommandContext& context,
 }
 
 absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const SavedServer& server,
-                                          servers::ServerView* last_view) {
+                                          ServerView* last_view) {
   constexpr Duration kProgressInterval = Duration::Seconds(5);
   const std::string subject = "the server of volume " + server.volume;
-  servers::StartElapsed elapsed;
+  StartElapsed elapsed;
   Duration told;
   const auto has_started = [&](const ObservedServer& seen,
                                Duration waited) -> absl::StatusOr<bool> {
     if (last_view != nullptr) *last_view = seen.view;
     elapsed.AdvanceTo(waited, seen.view);
-    const servers::ServerAssessment found = AssessServer(seen.view, elapsed);
+    const ServerAssessment found = AssessServer(seen.view, elapsed);
     if (found.start && found.start->code != absl::StatusCode::kOk)
       return process::Failed(found.start->code, found.start->problem);
     if (found.start) std::ranges::for_each(seen.news, context.say);
@@ -129,7 +129,7 @@ absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const S
     return found.start.has_value();
   };
   return AwaitCondition(context, server,
-                        {subject + " to accept connections", servers::SupervisorCore::kStartTimeout,
+                        {subject + " to accept connections", SupervisorCore::kStartTimeout,
                          process::Command({"doctor"})},
                         has_started);
 }
@@ -137,7 +137,7 @@ absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const S
 absl::StatusOr<ObservedServer> Serve(const CommandContext& context, const ServerRequest& request,
                                      const StartHandler& on_start) {
   ASSIGN_OR_RETURN(const ServerChange change, RequestServer(context, request));
-  servers::ServerView view;
+  ServerView view;
   auto server = AwaitStart(context, change.after, &view);
   if (server.ok()) {
     if (on_start) RETURN_IF_ERROR(on_start(*server));
@@ -209,4 +209,4 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(
   return result;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -12,7 +12,7 @@
 #include "quorum/base/instant.h"
 #include "servers/commands/server_control.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 Duration SteadyTime();
 void SleepFor(Duration length);
@@ -45,7 +45,7 @@ absl::StatusOr<ObservedServer> AwaitCondition(const CommandContext& context,
 // Returns once the server accepts clients, or has paused. servers::StartOutcome lists the errors.
 // `last_view`, if not null, gets the last observation, also after an error.
 absl::StatusOr<ObservedServer> AwaitStart(const CommandContext& context, const SavedServer& server,
-                                          servers::ServerView* last_view = nullptr);
+                                          ServerView* last_view = nullptr);
 
 // RequestServer, AwaitStart and `on_start`, and then it waits for the replicas. If new settings keep the
 // server from starting, it restores the previous ones.
@@ -65,4 +65,4 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(
     const CommandContext& context, const std::string& volume,
     absl::FunctionRef<absl::StatusOr<v1::BacktrackAnswer>()> backtrack);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

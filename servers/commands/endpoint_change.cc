@@ -5,7 +5,7 @@
 #include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec) {
   control::EndpointSpec& endpoint = spec.endpoint;
@@ -51,4 +51,4 @@ void SkipRestartIfPossible(const control::ServerSpec& old, control::ServerSpec& 
   next.adjusted_in = old.generation + 1;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "control/server_register.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // What is not given keeps its saved value.
 struct EndpointChange {
@@ -27,4 +27,4 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
 // REQUIRES: both have the same generation, and `next` is committed as the one after it.
 void SkipRestartIfPossible(const control::ServerSpec& old, control::ServerSpec& next);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -3,7 +3,7 @@
 #include "process/messages/explain.h"
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
   if (const Engine* engine = FindEngine(server.spec.engine)) return engine;
@@ -12,4 +12,4 @@ absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
                           "use the version that created volume " + server.volume});
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -7,7 +7,7 @@
 #include "control/servers/server_spec.h"
 #include "process/messages/problem.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 struct Engine;
 
@@ -24,4 +24,4 @@ struct SavedServer {
 
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

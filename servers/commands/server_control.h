@@ -13,7 +13,7 @@
 #include "servers/commands/server_request.h"
 #include "servers/core/assess_server.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 struct ServerPlan {
   SavedServer current;  // a stopped one if the volume has no server
@@ -22,7 +22,7 @@ struct ServerPlan {
 };
 
 struct ObservedServer {
-  servers::ServerView view = {};  // if a report is active, it is the first
+  ServerView view = {};  // if a report is active, it is the first
   std::string address = {};
   std::vector<std::string> news = {};  // for the user, if this ends a wait
   // When the server was last away: the most clients that waited, and a pool's transactions that did
@@ -62,4 +62,4 @@ class ServerControl {
   virtual absl::Status Remove(const SavedServer& leftover) = 0;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

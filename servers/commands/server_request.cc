@@ -4,7 +4,7 @@
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request) {
@@ -53,4 +53,4 @@ absl::Status BindServer(const compute::VolumeEntry& volume, control::ServerSpec&
   return absl::OkStatus();
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

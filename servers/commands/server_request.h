@@ -13,7 +13,7 @@
 #include "servers/commands/saved_server.h"
 #include "servers/engines/server_options.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 inline constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
 
@@ -73,4 +73,4 @@ struct BacktrackResult {
 absl::Status BindServer(const compute::VolumeEntry& volume, control::ServerSpec& before,
                         control::ServerSpec& after);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -9,10 +9,9 @@
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
-using servers::ServerReport;
 using Reports = std::vector<ServerReport>;
 
 // This restarts no server.
@@ -46,7 +45,7 @@ absl::Status MoveServer(const CommandContext& context, SavedServer& server, cons
   const auto have_yielded = [&](const Reports& all) {
     return std::ranges::all_of(all, [&](const ServerReport& one) {
       return one.generation == server.spec.generation &&
-             (one.name == host || one.phase != servers::ServerPhase::kStandby);
+             (one.name == host || one.phase != ServerPhase::kStandby);
     });
   };
   ASSIGN_OR_RETURN(const ObservedServer ready,
@@ -60,7 +59,7 @@ absl::Status MoveServer(const CommandContext& context, SavedServer& server, cons
   const auto has_tried = [&](const Reports& all) {
     const auto chosen = std::ranges::find(all, host, &ServerReport::name);
     const ServerReport* now = ActiveCandidateOf(all);
-    return chosen == all.end() || chosen->phase != servers::ServerPhase::kStandby ||
+    return chosen == all.end() || chosen->phase != ServerPhase::kStandby ||
            (now != nullptr && now->name != active);
   };
   return await(host + " to take over", control::kHoldTimeout * 2, has_tried).status();
@@ -75,7 +74,7 @@ absl::Status CheckSwitchover(const control::ServerSpec& spec,
     return process::Refused(
         {what, "a server that pauses wakes on any host", "turn that off with --pause-after never"});
   }
-  const ServerReport* active = servers::ActiveCandidateOf(candidates);
+  const ServerReport* active = ActiveCandidateOf(candidates);
   if (spec.stopped || IsHeld(spec) || active == nullptr)
     return process::Refused({what, "the server is not running", process::Command({"status"})});
   std::vector<std::string> names;
@@ -87,9 +86,9 @@ absl::Status CheckSwitchover(const control::ServerSpec& spec,
         {what, "no candidate of that name responds", "choose from " + absl::StrJoin(names, ", ")});
   }
   if (&*chosen == active) return absl::OkStatus();
-  if (const auto obstacle = chosen->fitness.value_or(servers::HostFitness()).obstacle)
+  if (const auto obstacle = chosen->fitness.value_or(HostFitness()).obstacle)
     return process::Refused({what, obstacle->why, obstacle->next});
-  if (chosen->phase == servers::ServerPhase::kStandby) return absl::OkStatus();
+  if (chosen->phase == ServerPhase::kStandby) return absl::OkStatus();
   return process::Refused({what, absl::StrCat("it does not stand by (", NameOf(chosen->phase), ")"),
                            process::Command({"doctor"})});
 }
@@ -117,4 +116,4 @@ absl::StatusOr<ObservedServer> SwitchOver(const CommandContext& context, SavedSe
        after.view.advice.logs(host)});
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -10,15 +10,14 @@
 #include "absl/status/statusor.h"
 #include "servers/commands/commands.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // Refuses unless a server runs, and `host` has it or is a fit standby.
 absl::Status CheckSwitchover(const control::ServerSpec& spec,
-                             const std::vector<servers::ServerReport>& candidates,
-                             const std::string& host);
+                             const std::vector<ServerReport>& candidates, const std::string& host);
 
 // Returns once `host` serves. The settings stay as they are. UNAVAILABLE if another host has taken over.
 absl::StatusOr<ObservedServer> SwitchOver(const CommandContext& context, SavedServer server,
                                           const std::string& host);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

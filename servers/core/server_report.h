@@ -33,7 +33,7 @@ const char* NameOf(ServerPhase phase);
 
 enum class WriteQuorum : uint8_t { kUnknown, kReached, kLost };
 
-// See launcher/servers/hosts/host_router.h.
+// See servers/hosts/host_router.h.
 struct CandidateEndpoint {
   int port = 0;                 // for other hosts' endpoints; 0: it does not listen
   uint32_t upstream_epoch = 0;  // of the server that gets its new clients; 0: they wait

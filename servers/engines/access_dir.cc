@@ -12,7 +12,7 @@
 #include "process/write_file.h"
 #include "servers/engines/password_hash.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 // Gives the group of `user` these permissions. Without a user, the file stays private.
@@ -60,4 +60,4 @@ bool AccessDir::IsLoaded(const std::string& pem) const {
   return hexad::process::ReadFile(recipe_dir_ + "/certificate").value_or("") == pem;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // In MariaDB and Redis. Probes and renewals do not depend on the superuser's password.
 inline constexpr char kSupervisorAccount[] = "hexad-supervisor";
@@ -44,4 +44,4 @@ class AccessDir {
   std::string user_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -8,7 +8,7 @@
 #include "proto/tls/pem.h"
 #include "servers/engines/password_hash.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 using MemoryFile = proto::tls::Owned<BIO, BIO_free_all>;
@@ -58,4 +58,4 @@ absl::StatusOr<BusCredentials> DeriveBusCredentials(const std::string& password,
   return BusCredentials{ContentsOf(identity), ContentsOf(trust)};
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

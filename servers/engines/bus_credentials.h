@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 struct BusCredentials {
   std::string identity;  // a self-signed certificate, and its key
@@ -21,4 +21,4 @@ struct BusCredentials {
 absl::StatusOr<BusCredentials> DeriveBusCredentials(const std::string& password, uint64_t group_id,
                                                     const std::string& authorities);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 std::string LastOf(const std::string& pattern) {
   glob_t found{};
@@ -59,4 +59,4 @@ const Engine* FindEngine(std::string_view name) {
   return found == AllEngines().end() ? nullptr : &*found;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 struct Setting {
   std::string name;
@@ -100,4 +100,4 @@ Engine Redis();
 const std::vector<Engine>& AllEngines();
 const Engine* FindEngine(std::string_view name);  // nullptr: there is none
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

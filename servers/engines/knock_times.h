@@ -6,7 +6,7 @@
 #include <chrono>
 #include <cstddef>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class KnockTimes {
  public:
@@ -38,4 +38,4 @@ class KnockTimes {
   bool has_news_ = false;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -14,7 +14,7 @@
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string MariadbLine(const std::string& name, const std::string& value) {
@@ -166,4 +166,4 @@ Engine Mariadb() {
   };
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -2,7 +2,7 @@
 
 #include "servers/engines/password_hash.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string MariadbPacket(char sequence, const std::string& body) {
@@ -53,4 +53,4 @@ std::string QueryMariadb(const ServerProbe& probe, const std::string& sql) {
   return probe.ExchangeLast(MariadbPacket(0, kQuery + sql) + MariadbPacket(0, {kQuit}));
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -5,7 +5,7 @@
 
 #include "servers/engines/probe.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // Returns the body of the server's last packet, which starts with a zero byte after a login.
 // MySQL accepts a password only on its Unix socket.
@@ -14,4 +14,4 @@ std::string LogInToMariadb(const ServerProbe& probe, const std::string& user,
 // Runs one statement of under 64 KiB and disconnects. Returns all packets of the response.
 std::string QueryMariadb(const ServerProbe& probe, const std::string& sql);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -7,7 +7,7 @@
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 bool MysqlOverrides(const std::string& text, const ServerOption& option) {
@@ -67,4 +67,4 @@ Engine Mysql() {
   return engine;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 unsigned char* AsBytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
@@ -128,4 +128,4 @@ std::string SecureRandomBytes(size_t count) {
   return bytes;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

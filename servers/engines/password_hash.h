@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // A SCRAM-SHA-256 verifier with a random salt (RFC 5802). REQUIRES: the password is ASCII.
 std::string HashForPostgres(const std::string& password);
@@ -30,4 +30,4 @@ std::string ClonePassword(const std::string& password, const std::string& volume
 std::string Sha256Of(const std::string& text);
 std::string SecureRandomBytes(size_t count);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -9,7 +9,7 @@
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string PausePasswordFile(const std::string& recipe_dir) {
@@ -40,4 +40,4 @@ absl::StatusOr<std::string> EndpointScript(const Engine& engine, const Serving& 
                       "\npause_hash=", process::Quoted(hash), "\n", kEndpointScript);
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

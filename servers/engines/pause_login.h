@@ -9,7 +9,7 @@
 #include "servers/engines/engine.h"
 #include "servers/engines/serve_script.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 inline constexpr char kPauseAccount[] = "hexad-pause";
 
@@ -19,4 +19,4 @@ absl::StatusOr<std::string> ReadPausePassword(const std::string& recipe_dir);
 // scripts/endpoint.sh with its variables. It creates the password if that is needed.
 absl::StatusOr<std::string> EndpointScript(const Engine& engine, const Serving& serving);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

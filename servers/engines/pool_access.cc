@@ -13,7 +13,7 @@
 #include "servers/engines/scripts.h"
 #include "servers/engines/server_secrets.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string PoolPasswordFile(const std::string& recipe_dir) {
@@ -67,4 +67,4 @@ absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
 
 std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, "\n", kNoPoolScript); }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

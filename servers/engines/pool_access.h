@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 inline constexpr char kPoolRole[] = "hexad_pool";
 // Its value changes whenever pg_hba.conf does, apart from comments and Unix sockets.
@@ -34,4 +34,4 @@ absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
                                        const std::string& secrets_dir);
 std::string NoPoolScript();
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -16,7 +16,7 @@
 #include "servers/engines/scripts.h"
 #include "servers/engines/superuser.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string PostgresLine(const std::string& name, const std::string& value) {
@@ -220,4 +220,4 @@ Engine Postgres() {
   };
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -13,7 +13,7 @@
 #include "servers/engines/access_dir.h"
 #include "servers/engines/superuser.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 // The server's user could replace the socket with a link, so the socket must belong to the owner of
@@ -86,4 +86,4 @@ std::optional<pid_t> ServerProbe::Listener() const {
   return peer.pid > 0 ? std::optional(peer.pid) : std::nullopt;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

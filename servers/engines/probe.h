@@ -11,7 +11,7 @@
 #include "servers/engines/engine.h"
 #include "servers/engines/serve_script.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class ServerProbe {
  public:
@@ -38,4 +38,4 @@ class ServerProbe {
   bool sent_ = false;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

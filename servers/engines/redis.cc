@@ -13,7 +13,7 @@
 #include "servers/engines/password_hash.h"
 #include "servers/engines/scripts.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string RedisLine(const std::string& name, const std::string& value) {
@@ -157,4 +157,4 @@ Engine Redis() {
   };
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -13,7 +13,7 @@
 #include "servers/engines/probe.h"
 #include "servers/engines/server_secrets.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string DescribeResponse(std::string response) {
@@ -66,4 +66,4 @@ absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
                           failure, "if this repeats, restart the server"});
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

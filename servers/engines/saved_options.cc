@@ -7,7 +7,7 @@
 
 #include "servers/engines/secret_store.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 bool MayAdmitMoreClients(const std::string& name) {
@@ -69,4 +69,4 @@ std::vector<std::string> OptionsAfterReset(const Engine& engine, const BranchOpt
   return words;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -7,7 +7,7 @@
 
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // A reference becomes an option with that one word.
 std::vector<ServerOption> ParseSavedOptions(const Engine& engine,
@@ -29,4 +29,4 @@ struct BranchOptions {
 std::vector<std::string> OptionsAfterReset(const Engine& engine, const BranchOptions& own,
                                            const std::vector<std::string>& inherited);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -2,7 +2,7 @@
 // CommandToServe (serve_script.h) concatenates its variables and these parts, in this order.
 #pragma once
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // One of the two.
 extern const char kPoolScript[];
@@ -41,4 +41,4 @@ extern const char kRedisShardScript[];
 
 extern const char kStepsScript[];
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

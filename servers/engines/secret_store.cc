@@ -22,7 +22,7 @@
 #include "process/unique_fd.h"
 #include "process/write_file.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 constexpr char kSecretTag[] = "@secret";
@@ -166,4 +166,4 @@ absl::Status SecretStore::Remove() const {
   return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot delete ", directory_));
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -14,7 +14,7 @@
 #include "servers/engines/engine.h"
 #include "servers/engines/server_options.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // The name of the option that `word` stands for; nothing if it is an ordinary word.
 std::optional<std::string> ConcealedOptionName(const std::string& word);
@@ -50,4 +50,4 @@ class SecretStore {
   std::string volume_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

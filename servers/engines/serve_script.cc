@@ -23,7 +23,7 @@
 #include "servers/engines/server_options.h"
 #include "servers/engines/server_secrets.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 void AddScriptLine(std::string& text, const std::string& line) {
@@ -244,4 +244,4 @@ std::vector<std::string> RecipeNotices(const std::string& recipe_dir) {
   return absl::StrSplit(text, '\n', absl::SkipEmpty());
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

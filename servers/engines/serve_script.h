@@ -35,7 +35,7 @@
 #include "absl/status/statusor.h"
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // Where a read replica streams from.
 struct ReplicaSource {
@@ -122,4 +122,4 @@ absl::Status RecipeRefusal(const Engine& engine, const Serving& serving);
 // What the user should know about the last start, such as a subscription that it disabled.
 std::vector<std::string> RecipeNotices(const std::string& recipe_dir);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -8,7 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "process/messages/explain.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string FoldOptionName(const std::string& name) {
@@ -86,4 +86,4 @@ absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
   return merged;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

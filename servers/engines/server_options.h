@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 struct OptionChange {
   std::vector<std::string> set = {};    // words; they replace the saved options of the same names
@@ -27,4 +27,4 @@ std::vector<ServerOption> ParseOptions(const Engine& engine, const std::vector<s
 // The distinct names, in order.
 std::vector<std::string> OptionNames(const Engine& engine, const std::vector<std::string>& words);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -12,7 +12,7 @@
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 constexpr size_t kMaxPasswordLength = 256;
@@ -62,4 +62,4 @@ std::string WithoutPassword(const std::string& text, const std::string& secrets_
   return absl::StrReplaceAll(text, {{ReadServerPassword(secrets_dir).value_or(""), "(password)"}});
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // Returns tls.crt and tls.key as one PEM text, if the key matches, and a client that trusts ca.crt
 // would accept the certificate now. MySQL also gets the authorities, because it reloads only a
@@ -22,4 +22,4 @@ absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir);
 // For a report, which every client of a node can read. A server may log a statement that failed.
 std::string WithoutPassword(const std::string& text, const std::string& secrets_dir);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

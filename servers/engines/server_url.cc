@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 std::string PercentEncoded(const std::string& plain, const char* kept) {
@@ -43,4 +43,4 @@ std::string ServerUrl(const Engine& engine, const RemoteServer& server, const st
                       "/pgpass");
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -3,7 +3,7 @@
 #include "process/read_file.h"
 #include "servers/engines/server_url.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 std::string ReadSuperuser(const std::string& recipe_dir) {
   constexpr size_t kMaxNameBytes = 63;
@@ -31,4 +31,4 @@ std::string HelloPostgres(const std::string& role) {
   return std::string(3, '\0') + static_cast<char>(body.size() + 4) + body;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -6,7 +6,7 @@
 
 #include "servers/engines/engine.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 // PostgreSQL's, as of the last start.
 std::string ReadSuperuser(const std::string& recipe_dir);
@@ -20,4 +20,4 @@ std::string UrlAsSuperuser(const Engine& engine, const std::string& recipe_dir, 
 // REQUIRES: `role` has at most 63 bytes, as PostgreSQL's names do.
 std::string HelloPostgres(const std::string& role);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

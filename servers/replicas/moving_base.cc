@@ -4,7 +4,7 @@
 
 #include "process/status_macros.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 constexpr Duration kOverlayPollTimeout = Duration::Seconds(5);
@@ -82,4 +82,4 @@ absl::Status MovingBase::Complete(Instant now) {
   return absl::OkStatus();
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

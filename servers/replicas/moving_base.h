@@ -9,7 +9,7 @@
 #include "files/overlay/control/overlay_control.h"
 #include "servers/replicas/replication.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class MovingBase {
  public:
@@ -45,4 +45,4 @@ class MovingBase {
   Call check_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -10,7 +10,7 @@
 #include "servers/replicas/postgres_session.h"
 #include "servers/replicas/replication.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 constexpr int kOldestReplicatedPostgres = 13;  // which can limit the WAL of a slot
@@ -225,4 +225,4 @@ absl::Status DropSurplusSlots(const PrimaryAccess& primary, int count) {
       absl::StrCat("substring(slot_name from '^hexad_replica_([0-9]{1,2})_[ab]$')::int > ", count));
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

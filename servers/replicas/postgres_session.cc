@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "process/status_macros.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 // The primary's defaults must neither block these statements, nor log two of them each second.
@@ -157,4 +157,4 @@ std::string PostgresSession::password() const { return PQpass(connection_.get())
 
 int PostgresSession::major_version() const { return PQserverVersion(connection_.get()) / 10'000; }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -16,7 +16,7 @@
 
 struct pg_conn;
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class PostgresSession {
  public:
@@ -66,4 +66,4 @@ class PostgresSession {
   Row row_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -16,7 +16,7 @@
 #include "servers/replicas/redis_session.h"
 #include "servers/replicas/replication.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 // Each could make the replica accept writes. An ACL rule would not do, because clients can change it.
@@ -149,4 +149,4 @@ std::unique_ptr<Replication> ReplicateRedis(ReplicationOptions options) {
   return std::make_unique<RedisReplication>(std::move(options));
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "process/status_macros.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 void RedisSession::Disconnect::operator()(redisContext* context) const { redisFree(context); }
 void RedisSession::Disconnect::operator()(ssl_st* tls) const { SSL_free(tls); }
@@ -115,4 +115,4 @@ absl::Status RedisSession::Fail(absl::Status why) {
   return why;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -14,7 +14,7 @@
 struct redisContext;
 struct ssl_st;
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 class RedisSession {
  public:
@@ -46,4 +46,4 @@ class RedisSession {
   std::unique_ptr<ssl_st, Disconnect> tls_;  // Debian 12's hiredis has no TLS
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

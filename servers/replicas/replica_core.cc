@@ -5,7 +5,7 @@
 
 #include "quorum/base/check.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 namespace {
 
 RunDefect DefectOfRun(const RunObservation& run, uint64_t generation) {
@@ -131,4 +131,4 @@ void ReplicaCore::CountFailure(ReplicaTime now) {
   ++failures_;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

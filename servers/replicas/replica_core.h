@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 using ReplicaTime = std::chrono::microseconds;  // of a monotonic clock
 
@@ -126,4 +126,4 @@ class ReplicaCore {
   ReplicaTime excused_at_ = {};  // when the current run was last routed, or had no primary
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

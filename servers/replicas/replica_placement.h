@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "control/servers/candidates.h"
+#include "servers/reports/candidates.h"
 
 namespace hexad::servers {
 

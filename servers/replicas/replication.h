@@ -12,7 +12,7 @@
 #include "servers/engines/serve_script.h"
 #include "servers/replicas/replica_core.h"
 
-namespace hexad::launcher {
+namespace hexad::servers {
 
 inline constexpr process::Millis kReplicationTimeout{1'500};
 
@@ -75,4 +75,4 @@ PrimaryAccess WithRedisPassword(const ReplicationOptions& options);
 // Drops the slots of a PostgreSQL's replicas above `count`, which may have been unable to do so.
 absl::Status DropSurplusSlots(const PrimaryAccess& primary, int count);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::servers

@@ -14,7 +14,7 @@ constexpr char kPython[] = "/usr/bin/python3";  // whose packages are Debian's
 
 TEST(Django, MigratesAndPassesAnApplicationsTests) {
   const Outcome there = RunProgram({kPython, "-c", "import django, psycopg2"});
-  if (there.exit_code != 0 || !launcher::Postgres().IsInstalled()) {
+  if (there.exit_code != 0 || !servers::Postgres().IsInstalled()) {
     GTEST_SKIP() << "next: cluster-scripts/install --test\n" << there.Said();
   }
   ScratchCluster cluster;

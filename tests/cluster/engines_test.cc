@@ -36,8 +36,8 @@
 namespace hexad::cluster_test {
 namespace {
 
-using launcher::Engine;
 using process::Millis;
+using servers::Engine;
 
 constexpr int kClients = 4;
 constexpr int kKills = 2;
@@ -288,7 +288,7 @@ class Engines : public testing::TestWithParam<std::string> {
     }
   }
 
-  const Engine& engine_ = *launcher::FindEngine(HasBinaryLog() ? "mariadb" : GetParam());
+  const Engine& engine_ = *servers::FindEngine(HasBinaryLog() ? "mariadb" : GetParam());
   const Talk& talk_ = kTalks.at(engine_.name);
   std::optional<ScratchCluster> cluster_;
   int port_ = 0;

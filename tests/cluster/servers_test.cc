@@ -21,7 +21,7 @@ class Servers : public MountedCluster {
  protected:
   void SetUp() override {
     MountedCluster::SetUp();
-    if (!launcher::Redis().IsInstalled()) GTEST_SKIP() << launcher::Redis().install;
+    if (!servers::Redis().IsInstalled()) GTEST_SKIP() << servers::Redis().install;
   }
 
   // Its port; 0: it does not serve.
@@ -75,7 +75,7 @@ TEST_F(Servers, ACloneAsksForItsParentsPassword) {
 }
 
 TEST_F(Servers, ACloneDoesNotInheritTheArchive) {
-  const launcher::Engine postgres = launcher::Postgres();
+  const servers::Engine postgres = servers::Postgres();
   EXPECT_THAT(postgres.OptionsOfClone({"--archive-mode=on", "-c", "jit=off"}),
               testing::ElementsAre("-c", "jit=off"));
   EXPECT_THAT(postgres.OptionsOfClone({}), testing::IsEmpty());
@@ -119,7 +119,7 @@ TEST_F(Servers, RefuseDataOfAnotherMajorVersion) {
       {"mariadb", "version", "5.5", "data of MariaDB 5.5"},
       {"redis", "version", "99", "data of Redis 99"}};
   for (const auto& one : cases) {
-    if (!launcher::FindEngine(one[0])->IsInstalled()) continue;
+    if (!servers::FindEngine(one[0])->IsInstalled()) continue;
     const std::string volume = "old-" + one[0];
     const std::string file = absl::StrCat(one[0], "/", one[1]);
     Expect({"run", volume, "--", "sh", "-c",

@@ -48,7 +48,8 @@ class ServersTls : public testing::Test {
     ASSERT_EQ(mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
     ASSERT_EQ(mount("none", "/run", "tmpfs", 0, "mode=755"), 0);
     const mode_t mask = umask(022);
-    for (const char* path : {kServerFolder, kServerTemporary, "/run/test/temporary"}) {
+    for (const char* path :
+         {servers::kServerFolder, servers::kServerTemporary, "/run/test/temporary"}) {
       std::filesystem::create_directories(path);
     }
     umask(mask);
@@ -113,18 +114,19 @@ class ServersTls : public testing::Test {
     Must(InSecrets("chmod 600 password pgpass"));
   }
 
-  void Use(Engine engine) {
+  void Use(servers::Engine engine) {
     engine_ = std::move(engine);
     serving_.user = getpwnam(engine_.user.c_str()) != nullptr ? engine_.user : "nobody";
   }
   // Returns whether the server serves; false if it exited.
   bool Start() {
-    const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
-    std::ofstream(LineageFile(serving_.recipe_dir)) << "1 false false\n";
+    const std::vector<std::string> command = servers::CommandToServe(engine_, serving_).value();
+    std::ofstream(servers::LineageFile(serving_.recipe_dir)) << "1 false false\n";
     std::vector<std::string> tied = {"/usr/bin/setpriv", "--pdeathsig", "KILL"};
     tied.insert(tied.end(), command.begin(), command.end());
     server_ =
-        Spawn({.argv = tied, .log_file = "/run/test/log", .directory = kServerFolder}).value();
+        Spawn({.argv = tied, .log_file = "/run/test/log", .directory = servers::kServerFolder})
+            .value();
     EXPECT_TRUE(Eventually([this] { return HasExited() || Serves(); }));
     return !HasExited();
   }
@@ -146,15 +148,17 @@ class ServersTls : public testing::Test {
   }
   bool HasExited() const { return StateOf(*server_) == ProcessState::kDown; }
   bool Serves() const {
-    ServerProbe probe(engine_, serving_);
-    std::optional<Greeting> greeting;
+    servers::ServerProbe probe(engine_, serving_);
+    std::optional<servers::Greeting> greeting;
     Eventually([&] { return (greeting = probe.Poll()).has_value(); });
-    return greeting == Greeting::kServes;
+    return greeting == servers::Greeting::kServes;
   }
   std::string Connect(std::vector<std::string> hosts = {kOwnAddress}) const {
     return engine_.connect_tls({std::move(hosts), serving_.port, serving_.secrets_dir});
   }
-  std::string Refusal() const { return process::ProblemOf(RecipeRefusal(engine_, serving_)).why; }
+  std::string Refusal() const {
+    return process::ProblemOf(servers::RecipeRefusal(engine_, serving_)).why;
+  }
 
   void ExpectPasswordHidden() {
     EXPECT_THAT(Log(), Not(HasSubstr("s3cret")));
@@ -170,12 +174,13 @@ class ServersTls : public testing::Test {
                                 protocol, " 2>&1 | grep -q '^subject=.*", name, "'"))
           .empty();
     };
-    EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
+    EXPECT_EQ(servers::RenewCertificate(engine_, serving_), absl::OkStatus());
     Issue("expired", "ca", -1);
-    EXPECT_THAT(process::ProblemOf(RenewCertificate(engine_, serving_)).why, HasSubstr("expired"));
+    EXPECT_THAT(process::ProblemOf(servers::RenewCertificate(engine_, serving_)).why,
+                HasSubstr("expired"));
     EXPECT_TRUE(presents("first"));
     Issue("second");
-    EXPECT_EQ(RenewCertificate(engine_, serving_), absl::OkStatus());
+    EXPECT_EQ(servers::RenewCertificate(engine_, serving_), absl::OkStatus());
     EXPECT_TRUE(Eventually([&] { return presents("second"); }));
     EXPECT_FALSE(HasExited());
   }
@@ -183,20 +188,21 @@ class ServersTls : public testing::Test {
     serving_.options = std::move(options);
     const std::string secrets_dir = std::exchange(serving_.secrets_dir, "");
     ASSERT_TRUE(Start());
-    EXPECT_THAT(RecipeNotices(serving_.recipe_dir), Contains(HasSubstr("other machines can")));
+    EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir),
+                Contains(HasSubstr("other machines can")));
     Stop();
     serving_.secrets_dir = secrets_dir;
   }
 
   static constexpr char kNewKey[] = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
-  Engine engine_ = Redis();
-  Serving serving_;
+  servers::Engine engine_ = servers::Redis();
+  servers::Serving serving_;
   std::optional<ProcessIdentity> server_;
 };
 
 TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
   const auto expect_refusal = [this](const std::string& file, const std::string& cause) {
-    const absl::Status status = CommandToServe(engine_, serving_).status();
+    const absl::Status status = servers::CommandToServe(engine_, serving_).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << file << ": " << cause;
     EXPECT_THAT(process::ProblemOf(status).why, HasSubstr("/" + file));
     EXPECT_THAT(process::ProblemOf(status).why, HasSubstr(cause));
@@ -219,7 +225,7 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
     expect_refusal(file, cause);
     Must(InSecrets("mv saved " + file));
   }
-  EXPECT_EQ(CommandToServe(engine_, serving_).status(), absl::OkStatus());
+  EXPECT_EQ(servers::CommandToServe(engine_, serving_).status(), absl::OkStatus());
   Issue("old", "ca", -1);
   expect_refusal("tls.crt", "expired on");
   Issue("other", "foreign");
@@ -227,17 +233,17 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
 }
 
 TEST_F(ServersTls, Postgres) {
-  Use(Postgres());
+  Use(servers::Postgres());
   if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.install;
   PrepareLocally(R"(CREATE ROLE open LOGIN; CREATE ROLE app LOGIN PASSWORD 'app';
     ALTER ROLE postgres PASSWORD 'old' VALID UNTIL '2001-01-01';
     ALTER SYSTEM SET ssl = off; ALTER SYSTEM SET log_statement = 'all';
     ALTER SYSTEM SET hba_file = '/run/hexad/volume/postgres/data/pg_hba.conf';
     COPY (SELECT 'host all all all trust') TO '/run/hexad/volume/postgres/data/pg_hba.conf';)");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
   ExpectExposureNotice({"-c", "listen_addresses=*"});
   ASSERT_TRUE(Start());
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir),
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir),
               Contains(HasSubstr("password: listen_addresses")));
   EXPECT_EQ(Shell(Connect({kIdleAddress, kOwnAddress}) + " -XAtc 'SELECT 42'"), "42");
   for (const char* host : {"127.0.0.1", kOwnAddress}) {
@@ -266,13 +272,13 @@ TEST_F(ServersTls, Postgres) {
 }
 
 TEST_F(ServersTls, Mariadb) {
-  Use(Mariadb());
+  Use(servers::Mariadb());
   if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.install;
   PrepareLocally(
       R"(CREATE USER open, ''@localhost, ''@'%', root@'192.0.2.%', app IDENTIFIED BY 'app',
     either IDENTIFIED VIA mysql_native_password OR unix_socket;
     CREATE ROLE staff; GRANT staff TO app; ALTER USER root@localhost IDENTIFIED BY 'old';)");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
   ExpectExposureNotice({"--bind-address=0.0.0.0"});
   for (const auto& [option, cause] : std::vector<std::array<std::string, 2>>{
            {"--skip-grant-tables", "skip-grant-tables"}, {"--init-file=/dev/null", "init-file"}}) {
@@ -310,20 +316,21 @@ TEST_F(ServersTls, Mariadb) {
 }
 
 TEST_F(ServersTls, Redis) {
-  Use(Redis());
+  Use(servers::Redis());
   if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.install;
   PrepareLocally(R"(ACL SETUSER open on nopass +@all
     ACL SETUSER app on >app +@all
     CONFIG SET protected-mode no
     CONFIG REWRITE)");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
   ExpectExposureNotice({"--bind", "127.0.0.1", kOwnAddress});
   serving_.options = {"--cluster-enabled", "yes"};
   ASSERT_FALSE(Start());
   EXPECT_THAT(Refusal(), HasSubstr("cluster-enabled"));
   serving_.options = {"--requirepass", "old", "--tls-port", "0", "--user", "given", "on", "NoPass"};
   ASSERT_TRUE(Start());
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), Contains(HasSubstr("a password: open given")));
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir),
+              Contains(HasSubstr("a password: open given")));
   EXPECT_EQ(Shell(Connect() + " SET key 42"), "OK");
   for (const char* host : {"127.0.0.1", kOwnAddress}) {
     const auto send = [host](const std::string& words) {
@@ -357,7 +364,7 @@ TEST_F(ServersTls, Redis) {
   serving_.secrets_dir = "";
   ASSERT_TRUE(Start());
   EXPECT_EQ(Shell(engine_.connect(serving_.port) + " GET key"), "42");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
 }
 
 }  // namespace

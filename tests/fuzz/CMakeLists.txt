@@ -65,5 +65,5 @@ foreach(source ${sources})
 endforeach()
 # Their library is the whole launcher, or the command line.
 target_sources(bundle_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/hosts/bundle.cc ${PROJECT_SOURCE_DIR}/launcher/hosts/tar.cc)
-target_sources(pool_console_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/servers/pool/console_response.cc)
+target_sources(pool_console_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/servers/pool/console_response.cc)
 target_sources(scenario_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/cli/chaos/scenario.cc)

@@ -228,8 +228,9 @@ std::vector<std::string> Complaints(const std::map<std::string, Size>& sizes,
 
 std::map<std::string, std::string> SourcesOfTheProduct() {
   std::map<std::string, std::string> sources;
-  for (const char* folder : {"quorum", "backtrack", "proto", "topology", "process", "storage-node",
-                             "compute", "control", "launcher", "cli", "bench"}) {
+  for (const char* folder :
+       {"quorum", "backtrack", "proto", "topology", "process", "storage-node", "compute", "files",
+        "replication", "control", "servers", "launcher", "cli", "bench"}) {
     for (const auto& entry : fs::recursive_directory_iterator(folder)) {
       const fs::path& path = entry.path();
       if (path.extension() != ".h" && path.extension() != ".cc") continue;

@@ -36,7 +36,7 @@ absl::StatusOr<std::vector<Workload::Client>> ConnectClients(launcher::ClusterDi
   ASSIGN_OR_RETURN(auto login, WorkloadLogin(cluster, volume));
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (seen->sql.empty())
-    login.user = launcher::ReadSuperuser(local.dir().server_folder(volume) + "/recipe");
+    login.user = servers::ReadSuperuser(local.dir().server_folder(volume) + "/recipe");
   if (timeline == 0) timeline = seen->timeline;
   if (timeline != seen->timeline) return NoWorkload("another volume now has the name " + volume);
   const auto deadline = Workload::Clock::now() + kWorkloadConnectTimeout;

@@ -11,12 +11,14 @@
 
 namespace hexad::launcher {
 
-absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir, const SavedServer& clone) {
-  ASSIGN_OR_RETURN(const std::string shared, ReadServerPassword(dir.folder()));
+absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir,
+                                             const servers::SavedServer& clone) {
+  ASSIGN_OR_RETURN(const std::string shared, servers::ReadServerPassword(dir.folder()));
   ASSIGN_OR_RETURN(const std::string authority, process::ReadFile(dir.folder() + "/ca.crt"));
   const control::ShardSpec& shard = clone.spec.shard;
   const std::string password =
-      ClonePassword(shared, shard.exists() ? shard.group : clone.volume, clone.spec.clone_id) +
+      servers::ClonePassword(shared, shard.exists() ? shard.group : clone.volume,
+                             clone.spec.clone_id) +
       "\n";
   std::string pgpass;
   for (const int port : clone.spec.PublicPorts())

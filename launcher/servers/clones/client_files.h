@@ -9,7 +9,8 @@
 namespace hexad::launcher {
 
 // Returns their directory, as the user would type it.
-absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir, const SavedServer& clone);
+absl::StatusOr<std::string> WriteClientFiles(const ClusterDir& dir,
+                                             const servers::SavedServer& clone);
 absl::Status RemoveClientFiles(const ClusterDir& dir, const std::string& volume);
 // Those of branches that have expired: no command was there to remove them.
 absl::Status RemoveStaleClientFiles(const ClusterDir& dir,

@@ -35,32 +35,32 @@ bool HasPortOfUser(const ClusterDir& dir, int port) {
 }
 
 // Returns the names of those that it removed.
-std::vector<std::string> RemoveOriginalsOptions(const Engine& engine,
+std::vector<std::string> RemoveOriginalsOptions(const servers::Engine& engine,
                                                 std::vector<std::string>& words) {
   std::vector<std::string> removed;
   const auto is_kept = [&](const std::string& name) {
-    if (std::ranges::count(engine.in_a_clone, name, &Setting::name) == 0) return true;
+    if (std::ranges::count(engine.in_a_clone, name, &servers::Setting::name) == 0) return true;
     removed.push_back(name);
     return false;
   };
-  const std::vector<std::string> references = TakeReferences(words);
-  for (const ServerOption& option : engine.parse(std::exchange(words, {}))) {
+  const std::vector<std::string> references = servers::TakeReferences(words);
+  for (const servers::ServerOption& option : engine.parse(std::exchange(words, {}))) {
     if (is_kept(option.name)) words.insert(words.end(), option.words.begin(), option.words.end());
   }
   for (const std::string& reference : references) {
-    if (is_kept(ConcealedOptionName(reference).value_or(""))) words.push_back(reference);
+    if (is_kept(servers::ConcealedOptionName(reference).value_or(""))) words.push_back(reference);
   }
   return removed;
 }
 
 }  // namespace
 
-absl::Status LeaveOriginalDirectory(const LocalCluster& local, SavedServer& server,
+absl::Status LeaveOriginalDirectory(const LocalCluster& local, servers::SavedServer& server,
                                     absl::FunctionRef<absl::Status()> commit) {
   const ClusterDir& dir = local.dir();
   ASSIGN_OR_RETURN(const bool is_copy, IsServerCopied(dir, server.volume));
   if (!is_copy) return WriteServerHome(dir, server.volume);
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
   std::vector<std::string> removed = RemoveOriginalsOptions(*engine, server.spec.options);
   if (HasPortOfUser(dir, server.spec.port)) {
     removed.push_back(absl::StrCat("--port ", std::exchange(server.spec.port, 0)));

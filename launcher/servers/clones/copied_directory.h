@@ -15,7 +15,7 @@ namespace hexad::launcher {
 
 // If the server came with a copy, this marks it, removes the port and options that a clone would not inherit,
 // and calls `commit` to save `server`. It can be repeated after a crash. REQUIRES: the cluster is locked.
-absl::Status LeaveOriginalDirectory(const LocalCluster& local, SavedServer& server,
+absl::Status LeaveOriginalDirectory(const LocalCluster& local, servers::SavedServer& server,
                                     absl::FunctionRef<absl::Status()> commit);
 
 }  // namespace hexad::launcher

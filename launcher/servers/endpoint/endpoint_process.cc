@@ -22,19 +22,19 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/replicas/replica_files.h"
 #include "launcher/servers/endpoint/dynamodb_route.h"
-#include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
 #include "launcher/servers/endpoint/sql_readers.h"
-#include "launcher/servers/file_lock.h"
-#include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/server_ports.h"
-#include "launcher/servers/server_process.h"
-#include "launcher/servers/supervisor_times.h"
 #include "launcher/users/allowed_users.h"
 #include "process/log_rotation.h"
+#include "process/machine/file_lock.h"
 #include "process/status_macros.h"
 #include "process/users/own_filter.h"
 #include "servers/endpoint/sockets.h"
+#include "servers/endpoint_metrics.h"
+#include "servers/replicas/replica_metrics.h"
+#include "servers/server_process.h"
+#include "servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
@@ -44,7 +44,8 @@ void AddReplicaMetrics(const ClusterDir& dir, const std::string& volume,
   const auto server = LoadServer(dir, volume);
   if (!server.ok() || server->spec.stopped || IsPaused(dir, volume)) return;
   for (ReplicaId id{volume, 1}; id.index <= server->spec.endpoint.replicas; ++id.index)
-    AddReplicaSamples(volume, StatusOfReplica(id, LoadReplicaReport(dir, id)), families);
+    servers::AddReplicaSamples(
+        volume, servers::StatusOfReplica(id.name(), LoadReplicaReport(dir, id)), families);
 }
 
 constexpr int kEndpointTickMs = 250;
@@ -62,14 +63,14 @@ class EndpointProcess {
 
   absl::Status Run() {
     ServeMetrics();
-    const process::Millis began = MonotonicMillis();
+    const process::Millis began = servers::MonotonicMillis();
     process::Millis rescan_at = began;
     absl::Status status;
     while (status.ok() && !local_.options().interrupted() && IsEndpointWanted(local_.dir())) {
       const std::vector<pollfd> polled = Await(rescan_at == began ? 0 : TickMs());
       const absl::MutexLock lock(&mutex_);
-      if (MonotonicMillis() >= rescan_at) {
-        rescan_at = MonotonicMillis() + kRescanInterval;
+      if (servers::MonotonicMillis() >= rescan_at) {
+        rescan_at = servers::MonotonicMillis() + kRescanInterval;
         status = Rescan();
       }
       ServeLinks(polled);
@@ -77,7 +78,7 @@ class EndpointProcess {
       ConfirmDrains();
       std::erase_if(endpoints_, [](const auto& entry) { return entry.second.is_finished(); });
       const bool is_idle = endpoints_.empty() && !HasComputeRoutes();
-      if (is_idle && MonotonicMillis() - began >= kShortestEndpointRun) break;
+      if (is_idle && servers::MonotonicMillis() - began >= kShortestEndpointRun) break;
     }
     unlink(endpoint::EndpointSocket(local_.dir().folder()).c_str());
     if (metrics_ != nullptr) metrics_->StopRefreshing();
@@ -94,7 +95,7 @@ class EndpointProcess {
 
   int TickMs() const {
     const auto drains = [](const auto& link) { return !link.second.drains.empty(); };
-    return std::ranges::any_of(links_, drains) ? static_cast<int>(kTransitionTick.count())
+    return std::ranges::any_of(links_, drains) ? static_cast<int>(servers::kTransitionTick.count())
                                                : kEndpointTickMs;
   }
 
@@ -122,7 +123,7 @@ class EndpointProcess {
       metrics::MetricsServer::Families families;
       const absl::MutexLock lock(&mutex_);
       for (const auto& [volume, one] : endpoints_) {
-        if (const auto state = one.state()) AddEndpointMetrics(volume, *state, families);
+        if (const auto state = one.state()) servers::AddEndpointMetrics(volume, *state, families);
         AddReplicaMetrics(local_.dir(), volume, families);
       }
       return families;
@@ -183,7 +184,7 @@ class EndpointProcess {
       report = one.Report();
     }
     if (is_drain) {
-      link.drains.emplace_back(request->offer.index, MonotonicMillis());
+      link.drains.emplace_back(request->offer.index, servers::MonotonicMillis());
       return true;
     }
     if (link.volume == kCompute && sql_readers_ != nullptr) report = sql_readers_->Report();
@@ -265,7 +266,7 @@ class EndpointProcess {
 
 absl::Status RunEndpointProcess(LocalCluster& local) {
   const ClusterDir& dir = local.dir();
-  FileLock lock(dir.folder() + "/pids/endpoint.lock");
+  process::FileLock lock(dir.folder() + "/pids/endpoint.lock");
   bool is_needless = false;
   absl::Status done = process::WaitUntil(
       {"the last endpoint process to exit", process::Millis(20'000), "",

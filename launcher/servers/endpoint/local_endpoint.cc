@@ -9,9 +9,9 @@
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/local_server.h"
-#include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
 #include "process/status_macros.h"
+#include "servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
@@ -98,16 +98,17 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   endpoint_->RequireGeneration(spec_.run_generation());
   endpoint_->SetPauseAfter(Duration::Millis(settings.pause_after_ms));
   endpoint_->SetReplicaWait(settings.replicas > 0 ? kReplicaStartWait : Duration());
-  endpoint_->SetDrainTimeout(Duration::Millis(settings.pool ? DrainTimeout(true).count() : 0));
+  endpoint_->SetDrainTimeout(
+      Duration::Millis(settings.pool ? servers::DrainTimeout(true).count() : 0));
   pools_.CloseSurplus(spec_);
   const int reader_port = settings.pool ? settings.pooled_reader_port : settings.reader_port;
   absl::Status listens = Listen(Route::kWriter, settings.pool ? settings.pooled_port : spec_.port);
   listens.Update(Listen(Route::kReader, settings.replicas > 0 ? reader_port : 0));
   if (const ClusterDir& dir = local_.dir(); settings.pool) {
-    listens.Update(
-        pools_.Open(spec_, {.serving = ServingOf(dir, *FindEngine("postgres"), {volume_, spec_}),
-                            .directory = dir.server_folder(volume_),
-                            .log = dir.log_file(volume_)}));
+    listens.Update(pools_.Open(
+        spec_, {.serving = ServingOf(dir, *servers::FindEngine("postgres"), {volume_, spec_}),
+                .directory = dir.server_folder(volume_),
+                .log = dir.log_file(volume_)}));
   }
   SetProblem(listen_problem_, listens.ok() ? process::Problem() : process::ProblemOf(listens));
   ApplyRelays();
@@ -130,7 +131,7 @@ void LocalEndpoint::Offer(LinkId link, const endpoint::BackendOffer& offer) {
                                                  .address = LoopbackAt(offer.port),
                                                  .pids = offer.pids});
   if (!offered.ok()) return EndpointLog(absl::StrCat(volume_, ": ", offered.message()));
-  offers_[offer.index] = {link, MonotonicMillis()};
+  offers_[offer.index] = {link, servers::MonotonicMillis()};
 }
 
 void LocalEndpoint::Withdraw(LinkId link, int index) {
@@ -178,7 +179,7 @@ void LocalEndpoint::StartWake() {
   is_waking_ = true;
   EndpointLog("a client wakes volume " + volume_);
   StartJob([volume = volume_](const LocalCluster& local) -> absl::StatusOr<PauseOutcome> {
-    FileLock awake = AwakeLock(local.dir(), volume);
+    process::FileLock awake = AwakeLock(local.dir(), volume);
     absl::Status woken = local.dir().CheckNotRecovering();
     if (woken.ok()) woken = WakeServer(local, volume, awake);
     if (!woken.ok() && IsPaused(local.dir(), volume)) return woken;
@@ -196,7 +197,7 @@ void LocalEndpoint::FinishJob() {
                             is_waking_ ? "wake" : "pause"),
                absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why),
                cause.next.empty() ? process::Command({"logs", volume_}) : cause.next};
-    retry_at_ = MonotonicMillis() + kWakeRetryDelay;
+    retry_at_ = servers::MonotonicMillis() + kWakeRetryDelay;
   }
   SetProblem(job_problem_, std::move(problem));
   const PauseOutcome outcome = paused.value_or(PauseOutcome());
@@ -219,7 +220,7 @@ void LocalEndpoint::FinishJob() {
 void LocalEndpoint::Step() {
   if (job_.valid() && job_.wait_for(process::Millis(0)) == std::future_status::ready) FinishJob();
   if (!endpoint_) return;
-  const process::Millis now = MonotonicMillis();
+  const process::Millis now = servers::MonotonicMillis();
   for (const auto& [index, offered] : std::map(offers_)) {
     const bool has_lapsed = now - offered.renewed >= endpoint::BackendLink::kOfferLifetime;
     if (index != endpoint::kWriterIndex && has_lapsed) Withdraw(offered.link, index);
@@ -232,8 +233,8 @@ void LocalEndpoint::Step() {
 }
 
 void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
-  pools_.Step(state, MonotonicMillis());
-  const PoolState pools = pools_.state();
+  pools_.Step(state, servers::MonotonicMillis());
+  const servers::PoolState pools = pools_.state();
   if (std::exchange(has_writer_, state.writer_generation.has_value()) && !has_writer_) {
     waited_ = aborted_ = 0;
   }
@@ -251,7 +252,9 @@ bool LocalEndpoint::FinishDrain(int index, process::Millis since) {
   const endpoint::EndpointState state = endpoint_->state();
   const bool is_writer = index == endpoint::kWriterIndex;
   const uint32_t sessions = state.draining + (is_writer ? state.writer_sessions : 0);
-  if (sessions > 0 && MonotonicMillis() - since < DrainTimeout(spec_.endpoint.pool)) return false;
+  if (sessions > 0 &&
+      servers::MonotonicMillis() - since < servers::DrainTimeout(spec_.endpoint.pool))
+    return false;
   if (is_writer && spec_.endpoint.pool) aborted_ = state.writer_sessions;
   return true;
 }

@@ -13,10 +13,10 @@
 #include "launcher/server_files.h"
 #include "launcher/servers/endpoint/loopback_relays.h"
 #include "launcher/servers/endpoint/pausing.h"
-#include "launcher/servers/pool/pools.h"
 #include "process/wait.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/endpoint/link.h"
+#include "servers/pool/pools.h"
 
 namespace hexad::launcher {
 
@@ -67,7 +67,7 @@ class LocalEndpoint {
   const std::function<void()> notify_;
   control::ServerSpec spec_;
   std::optional<endpoint::Endpoint> endpoint_;
-  Pools pools_;
+  servers::Pools pools_;
   LoopbackRelays relays_;
   process::Problem relay_problem_;
   pid_t server_pid_ = 0;  // of the primary's last offer; 0 if it is unknown

@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/endpoint/pause_check.h"
 #include "launcher/servers/guard_checks.h"
 #include "launcher/servers/replicas/primary_access.h"
 #include "launcher/servers/server_specs.h"
 #include "process/status_macros.h"
 #include "process/write_file.h"
+#include "servers/checks/pause_check.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/pause_login.h"
 #include "servers/supervisor_core.h"
@@ -39,22 +39,22 @@ absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
                                       absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
 }
 
-absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const SavedServer& server, pid_t pid,
-                                      Duration unused_for) {
-  IdleServer idle{.engine = server.spec.engine,
-                  .volume = server.volume,
-                  .pid = pid,
-                  .unused_for = unused_for,
-                  .local_readers = ReadersIn(&dir)};
+absl::Status CheckLocalServerMayPause(const ClusterDir& dir, const servers::SavedServer& server,
+                                      pid_t pid, Duration unused_for) {
+  servers::IdleServer idle{.engine = server.spec.engine,
+                           .volume = server.volume,
+                           .pid = pid,
+                           .unused_for = unused_for,
+                           .local_readers = ReadersIn(&dir)};
   const std::string recipe_dir = dir.server_folder(server.volume) + "/recipe";
   std::string timeline;
   std::ifstream(recipe_dir + "/lineage") >> timeline >> std::boolalpha >> idle.is_clone;
-  if (const auto own = ReadPausePassword(recipe_dir); own.ok()) {
+  if (const auto own = servers::ReadPausePassword(recipe_dir); own.ok()) {
     idle.logins.push_back(
-        {.port = server.spec.server_port(), .user = kPauseAccount, .password = *own});
+        {.port = server.spec.server_port(), .user = servers::kPauseAccount, .password = *own});
   }
   ASSIGN_OR_RETURN(idle.logins.emplace_back(), LocalPrimaryAccess(dir, server));
-  return CheckMayPause(ConnectionsOf(dir), idle);
+  return servers::CheckMayPause(ConnectionsOf(dir), idle);
 }
 
 // Returns once the endpoint has closed the volume's ports, and will start nothing for it.
@@ -77,18 +77,20 @@ std::string ResumeFile(const ClusterDir& dir, const std::string& volume) {
   return dir.server_folder(volume) + "/recipe/resume";
 }
 
-FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
-  return FileLock(dir.server_folder(volume) + "/awake.lock");
+process::FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
+  return process::FileLock(dir.server_folder(volume) + "/awake.lock");
 }
 
-absl::Status PreventPause(const LocalCluster& local, const std::string& volume, FileLock& awake) {
+absl::Status PreventPause(const LocalCluster& local, const std::string& volume,
+                          process::FileLock& awake) {
   return process::WaitUntil(WaitForPauseOrWake(local, volume), [&] { return awake.TryShare(); });
 }
 
-absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake) {
+absl::Status WakeServer(const LocalCluster& local, const std::string& volume,
+                        process::FileLock& awake) {
   const ClusterDir& dir = local.dir();
   // A command and the endpoint may race.
-  FileLock starting(dir.server_folder(volume) + "/wake.lock");
+  process::FileLock starting(dir.server_folder(volume) + "/wake.lock");
   const process::Wait wait = WaitForPauseOrWake(local, volume);
   absl::Status done = PreventPause(local, volume, awake);
   if (done.ok()) done = process::WaitUntil(wait, [&] { return starting.TryAcquire(); });
@@ -102,7 +104,7 @@ absl::Status WakeServer(const LocalCluster& local, const std::string& volume, Fi
 absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::string& volume,
                                          pid_t pid, Duration unused_for) {
   const ClusterDir& dir = local.dir();
-  FileLock lock = AwakeLock(dir, volume);
+  process::FileLock lock = AwakeLock(dir, volume);
   ASSIGN_OR_RETURN(const bool is_locked, lock.TryAcquire());
   if (!is_locked) return PauseOutcome();
   ASSIGN_OR_RETURN(const auto server, LoadServer(dir, volume));
@@ -121,7 +123,7 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
   return PauseOutcome{.is_paused = true};
 }
 
-absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server) {
+absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, servers::SavedServer& server) {
   const bool has_endpoint =
       LoadServer(local.dir(), server.volume).value_or(server).spec.endpoint.exists();
   auto stop = BeginStop(local, {server.volume});

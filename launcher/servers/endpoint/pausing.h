@@ -8,24 +8,26 @@
 #include "absl/status/statusor.h"
 #include "launcher/local_cluster.h"
 #include "launcher/server_files.h"
-#include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "process/machine/file_lock.h"
 #include "quorum/base/instant.h"
 
 namespace hexad::launcher {
 
 // Shared by those who need the server to stay awake, and exclusive during a pause.
-FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
+process::FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
 
 // A pause leaves this file for the recipe, which removes it and can skip checks (scripts/steps.sh).
 std::string ResumeFile(const ClusterDir& dir, const std::string& volume);
 
 // Waits for a pause in progress. No other begins while `awake` lives.
-absl::Status PreventPause(const LocalCluster& local, const std::string& volume, FileLock& awake);
+absl::Status PreventPause(const LocalCluster& local, const std::string& volume,
+                          process::FileLock& awake);
 
 // Starts its supervisors unless they run, after any pause in progress. It cannot pause again while
 // `awake` lives.
-absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake);
+absl::Status WakeServer(const LocalCluster& local, const std::string& volume,
+                        process::FileLock& awake);
 
 struct PauseOutcome {
   bool is_paused = false;
@@ -39,6 +41,6 @@ absl::StatusOr<PauseOutcome> PauseServer(const LocalCluster& local, const std::s
 
 // Saves it as stopped, and then stops whatever its endpoint has started meanwhile.
 // REQUIRES: the cluster's lock.
-absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, SavedServer& server);
+absl::StatusOr<PendingStop> CommitStop(const LocalCluster& local, servers::SavedServer& server);
 
 }  // namespace hexad::launcher

@@ -13,11 +13,12 @@
 
 namespace hexad::launcher {
 
-absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
-                                                    const ObservedServer& seen) {
-  const SavedServer server{seen.view.volume, seen.view.spec};
-  ASSIGN_OR_RETURN(const Engine* engine, EngineOf(server));
-  RemoteServer remote{.hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
+absl::StatusOr<servers::RunningServer> DescribeServerOnHosts(const Launcher& launcher,
+                                                             const servers::ObservedServer& seen) {
+  const servers::SavedServer server{seen.view.volume, seen.view.spec};
+  ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
+  servers::RemoteServer remote{
+      .hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
   std::vector<std::string> standbys;
   for (const servers::ServerReport& candidate : seen.view.reports) {
     remote.hosts.push_back(candidate.name);
@@ -42,7 +43,7 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
   if (server.spec.clone_id != 0) {
     ASSIGN_OR_RETURN(remote.dir, WriteClientFiles(launcher.dir(), server));
   }
-  return RunningServer{
+  return servers::RunningServer{
       .volume = server.volume,
       .spec = server.spec,
       .address = seen.address,
@@ -53,39 +54,44 @@ absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
                              ? ""
                              : engine->connect_tls({remote.hosts, endpoint.reader_port, remote.dir,
                                                     remote.connect_timeout_s}),
-      .url = ServerUrl(*engine, remote)};
+      .url = servers::ServerUrl(*engine, remote)};
 }
 
-absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher) {
+absl::StatusOr<std::vector<servers::RunningServer>> BringUpServers(Launcher& launcher) {
   const Deployment deployment = launcher.record().deployment;
-  std::vector<std::pair<HostControl, SavedServer>> wanted;
+  std::vector<std::pair<HostControl, servers::SavedServer>> wanted;
   for (const HostedServer& hosted : deployment.servers) {
     RETURN_IF_ERROR(ForgetEarlierServer(launcher, hosted.volume).status());
     ASSIGN_OR_RETURN(const auto known, ReadSpecOrNone(launcher.cluster(), hosted.volume));
     const bool is_new = known.port == 0;
     if (!is_new && known.stopped) continue;
-    RETURN_IF_ERROR(PrepareName(launcher, hosted.volume, AwaitsItsClone).status());
-    ServerRequest request{.engine = is_new ? hosted.engine : known.engine, .volume = hosted.volume};
+    RETURN_IF_ERROR(PrepareName(launcher, hosted.volume, servers::AwaitsItsClone).status());
+    servers::ServerRequest request{.engine = is_new ? hosted.engine : known.engine,
+                                   .volume = hosted.volume};
     if (is_new) request.port = hosted.port;
     HostControl site(launcher, hosted.volume);
-    ASSIGN_OR_RETURN(const ServerChange change, RequestServer(ContextOf(launcher, site), request));
+    ASSIGN_OR_RETURN(const servers::ServerChange change,
+                     servers::RequestServer(ContextOf(launcher, site), request));
     site.ExpectCandidates(deployment.hosts.size());
     wanted.emplace_back(std::move(site), change.after);
   }
-  std::vector<RunningServer> running;
+  std::vector<servers::RunningServer> running;
   for (auto& [site, server] : wanted) {
-    ASSIGN_OR_RETURN(const ObservedServer seen, AwaitStart(ContextOf(launcher, site), server));
+    ASSIGN_OR_RETURN(const servers::ObservedServer seen,
+                     servers::AwaitStart(ContextOf(launcher, site), server));
     ASSIGN_OR_RETURN(running.emplace_back(), DescribeServerOnHosts(launcher, seen));
   }
   return running;
 }
 
-absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
-                                             const std::string& volume, const std::string& host) {
+absl::StatusOr<servers::RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
+                                                      const std::string& volume,
+                                                      const std::string& host) {
   HostControl site(launcher, volume);
-  const CommandContext context = ContextOf(launcher, site);
-  ASSIGN_OR_RETURN(const SavedServer server, ReadServerOf(context, engine, volume));
-  ASSIGN_OR_RETURN(const ObservedServer seen, SwitchOver(context, server, host));
+  const servers::CommandContext context = ContextOf(launcher, site);
+  ASSIGN_OR_RETURN(const servers::SavedServer server,
+                   servers::ReadServerOf(context, engine, volume));
+  ASSIGN_OR_RETURN(const servers::ObservedServer seen, servers::SwitchOver(context, server, host));
   return DescribeServerOnHosts(launcher, seen);
 }
 

@@ -12,14 +12,15 @@ namespace hexad::launcher {
 
 // Registers those servers of `hexad init --serve` that have no register yet, and waits for each that
 // should run.
-absl::StatusOr<std::vector<RunningServer>> BringUpServers(Launcher& launcher);
+absl::StatusOr<std::vector<servers::RunningServer>> BringUpServers(Launcher& launcher);
 
 // Returns once `host` serves. The settings stay as they are.
-absl::StatusOr<RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
-                                             const std::string& volume, const std::string& host);
+absl::StatusOr<servers::RunningServer> SwitchServerTo(Launcher& launcher, const std::string& engine,
+                                                      const std::string& volume,
+                                                      const std::string& host);
 
 // Also writes a clone's files for clients. REQUIRES: `seen` has ended the wait for a start.
-absl::StatusOr<RunningServer> DescribeServerOnHosts(const Launcher& launcher,
-                                                    const ObservedServer& seen);
+absl::StatusOr<servers::RunningServer> DescribeServerOnHosts(const Launcher& launcher,
+                                                             const servers::ObservedServer& seen);
 
 }  // namespace hexad::launcher

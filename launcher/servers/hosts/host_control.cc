@@ -7,19 +7,19 @@
 #include "absl/strings/str_cat.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
-#include "control/servers/manager_report.h"
-#include "control/servers/retired_ports.h"
-#include "control/servers/server_wait.h"
-#include "control/status/server_picture.h"
 #include "control/volume_view.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/servers/clones/client_files.h"
-#include "launcher/servers/hosts/host_spec.h"
-#include "launcher/servers/options/host_trial.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/engines/serve_script.h"
+#include "servers/hosts/host_spec.h"
+#include "servers/hosts/host_trial.h"
+#include "servers/reports/manager_report.h"
+#include "servers/reports/server_picture.h"
+#include "servers/reports/server_wait.h"
+#include "servers/settings/retired_ports.h"
 
 namespace hexad::launcher {
 namespace {
@@ -32,22 +32,22 @@ constexpr Duration kListSpecsTimeout = Duration::Seconds(3);
 size_t CountManagers(const std::vector<proto::Caller>& callers) {
   std::set<std::string> hosts;
   for (const proto::Caller& caller : callers) {
-    if (caller.kind == control::kManagerCaller) hosts.insert(caller.name);
+    if (caller.kind == servers::kManagerCaller) hosts.insert(caller.name);
   }
   return hosts.size();
 }
 
 // Empty unless the volume is a clone or restore, whose register is written before its first start.
-std::string OriginOf(const ServerSpec& spec, const control::ClonePolicy& policy) {
+std::string OriginOf(const ServerSpec& spec, const servers::ClonePolicy& policy) {
   if (!spec.origin.empty() || spec.port != 0) return spec.origin;
   const auto first =
-      std::ranges::find(policy.origins, spec.engine, &control::ClonePolicy::Origin::engine);
+      std::ranges::find(policy.origins, spec.engine, &servers::ClonePolicy::Origin::engine);
   return first == policy.origins.end() ? "" : first->volume;
 }
 
 // Returns `before`, with the choice between the clone managers and the volume's own units.
 absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::Cluster& engine,
-                                            SavedServer before,
+                                            servers::SavedServer before,
                                             const std::vector<proto::Caller>& callers) {
   ServerSpec& spec = before.spec;
   const Deployment& deployment = launcher.record().deployment;
@@ -55,7 +55,7 @@ absl::StatusOr<ServerSpec> ChooseCandidates(const Launcher& launcher, compute::C
   const bool is_listed = listed != deployment.servers.end();
   if (is_listed && spec.port == 0 && spec.engine == listed->engine) spec.port = listed->port;
   const bool has_units =
-      !std::ranges::all_of(control::CandidatesOf(callers, before.volume), &ServerReport::is_clone);
+      !std::ranges::all_of(servers::CandidatesOf(callers, before.volume), &ServerReport::is_clone);
   if (is_listed && !has_units && spec.clone_id != 0) {
     return process::Refused(
         {"no host has a unit for volume " + before.volume + " yet", "it keeps running as a clone",
@@ -94,7 +94,7 @@ absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::
                                                                  const std::string& volume) {
   constexpr process::Millis kFindMountTimeout{2'000};
   ASSIGN_OR_RETURN(auto callers, control::ListCallers(cluster, kFindMountTimeout));
-  const std::vector<ServerReport> candidates = control::CandidatesOf(callers, volume);
+  const std::vector<ServerReport> candidates = servers::CandidatesOf(callers, volume);
   if (std::ranges::any_of(candidates, &ServerReport::is_active)) return std::nullopt;
   std::erase_if(callers, [&](const proto::Caller& caller) {
     return caller.volume != volume || !caller.connected;
@@ -109,12 +109,12 @@ absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::
 absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::string& volume) {
   ASSIGN_OR_RETURN(const auto found, FindUnclaimedMount(cluster, volume));
   const std::optional<UnclaimedMount>& mount = found;
-  if (!mount || mount->directory != kServerFolder) return absl::OkStatus();
+  if (!mount || mount->directory != servers::kServerFolder) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("the server of volume ", volume, " still runs on ", mount->host),
        "it is marked as stopped, but hexad serve on that host does not respond",
-       control::CandidateLogCommand(mount->host, volume)});
+       servers::CandidateLogCommand(mount->host, volume)});
 }
 
 }  // namespace
@@ -134,49 +134,50 @@ absl::StatusOr<ServerSpec> ReadSpecToReplace(const control::Cluster& cluster,
 absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume) {
   ASSIGN_OR_RETURN(const auto found, FindUnclaimedMount(cluster, volume));
   const std::optional<UnclaimedMount>& mount = found;
-  if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
+  if (!mount || mount->directory == servers::kServerFolder) return absl::OkStatus();
   return process::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
        "its files would change while programs have them open", "unmount it there"});
 }
 
-absl::StatusOr<SavedServer> HostControl::Read() {
+absl::StatusOr<servers::SavedServer> HostControl::Read() {
   auto spec = register_.Read();
   // One slow read must not leave failed settings in place.
   if (!spec.ok() && !absl::IsNotFound(spec.status())) spec = register_.ReadByBallot();
   RETURN_IF_ERROR(spec.status());
-  return SavedServer{volume_, *std::move(spec)};
+  return servers::SavedServer{volume_, *std::move(spec)};
 }
 
-absl::StatusOr<ServerPlan> HostControl::Plan(const ServerRequest& request) {
+absl::StatusOr<servers::ServerPlan> HostControl::Plan(const servers::ServerRequest& request) {
   const control::Cluster cluster = launcher_.cluster();
   RETURN_IF_ERROR(CheckReplicasFit(launcher_, request.endpoint.replicas.value_or(0)));
-  const control::ClonePolicy policy = launcher_.record().deployment.Clones();
+  const servers::ClonePolicy policy = launcher_.record().deployment.Clones();
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
-  ASSIGN_OR_RETURN(const auto callers, control::ListReporters(cluster));
-  const std::vector<ServerReport> candidates = control::CandidatesOf(callers, volume_);
+  ASSIGN_OR_RETURN(const auto callers, servers::ListReporters(cluster));
+  const std::vector<ServerReport> candidates = servers::CandidatesOf(callers, volume_);
   ASSIGN_OR_RETURN(ServerSpec before, ReadSpecToReplace(cluster, volume_));
   ASSIGN_OR_RETURN(ServerSpec after,
                    ChooseCandidates(launcher_, *engine, {volume_, before}, callers));
   ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
   RETURN_IF_ERROR(RemoveStaleClientFiles(launcher_.dir(), all));
-  ClonePorts ports{policy.ports, RandomId()};
-  ASSIGN_OR_RETURN(ports.retired, control::ReadRetiredPorts(cluster));
-  ASSIGN_OR_RETURN(after, PlanServerOnHosts(after, request, all, ports));
+  servers::ClonePorts ports{policy.ports, RandomId()};
+  ASSIGN_OR_RETURN(ports.retired, servers::ReadRetiredPorts(cluster));
+  ASSIGN_OR_RETURN(after, servers::PlanServerOnHosts(after, request, all, ports));
   const bool is_clone = after.clone_id != 0;
-  if (is_clone) RETURN_IF_ERROR(control::CheckPermitted(policy, volume_, after));
+  if (is_clone) RETURN_IF_ERROR(servers::CheckPermitted(policy, volume_, after));
   RETURN_IF_ERROR(EnsureServerVolume(launcher_, *engine, volume_, before, after));
   if (is_clone) clone_ = {before, ports, request.port.has_value(), CountManagers(callers)};
-  return ServerPlan{{volume_, before},
-                    {volume_, after},
-                    IsBackingOff(control::ViewOnHosts(volume_, before, candidates))};
+  return servers::ServerPlan{{volume_, before},
+                             {volume_, after},
+                             IsBackingOff(servers::ViewOnHosts(volume_, before, candidates))};
 }
 
-absl::StatusOr<bool> HostControl::TryOptions(const ServerRequest& /*request*/, bool /*restarts*/,
-                                             ServerPlan& plan) {
-  return TryOptionsOnHosts(launcher_.cluster(), volume_, plan.current.spec, plan.next.spec);
+absl::StatusOr<bool> HostControl::TryOptions(const servers::ServerRequest& /*request*/,
+                                             bool /*restarts*/, servers::ServerPlan& plan) {
+  return servers::TryOptionsOnHosts(launcher_.cluster(), volume_, plan.current.spec,
+                                    plan.next.spec);
 }
 
 absl::Status HostControl::Advance(ServerSpec& spec) {
@@ -190,10 +191,10 @@ absl::Status HostControl::LeaveSharedPorts(PlannedClone clone, ServerSpec& spec)
   ASSIGN_OR_RETURN(const auto nodes, launcher_.cluster().ConnectNodes());
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     ASSIGN_OR_RETURN(const auto all, control::ListServerSpecs(nodes, kListSpecsTimeout));
-    if (!SharesPort(volume_, spec, all)) return absl::OkStatus();
+    if (!servers::SharesPort(volume_, spec, all)) return absl::OkStatus();
     if (!clone.has_given_port && spec.port != clone.before.port) spec.port = 0;
     clone.ports.random = RandomId();
-    const absl::Status assigned = AssignHostPorts(volume_, spec, all, clone.ports);
+    const absl::Status assigned = servers::AssignHostPorts(volume_, spec, all, clone.ports);
     if (!assigned.ok()) {
       clone.before.generation = spec.generation;
       spec = clone.before;
@@ -204,30 +205,30 @@ absl::Status HostControl::LeaveSharedPorts(PlannedClone clone, ServerSpec& spec)
   return absl::AbortedError("other commands keep taking the ports of volume " + volume_);
 }
 
-absl::Status HostControl::Apply(SavedServer& server, bool is_changed) {
+absl::Status HostControl::Apply(servers::SavedServer& server, bool is_changed) {
   const std::optional<PlannedClone> clone = std::exchange(clone_, std::nullopt);
   expected_ = clone ? clone->managers : 0;
   if (is_changed) RETURN_IF_ERROR(Advance(server.spec));
   if (is_changed && clone) RETURN_IF_ERROR(LeaveSharedPorts(*clone, server.spec));
   if (!server.spec.stopped) return absl::OkStatus();
-  RETURN_IF_ERROR(control::AwaitNoServer(launcher_.cluster(), volume_));
+  RETURN_IF_ERROR(servers::AwaitNoServer(launcher_.cluster(), volume_));
   if (!server.error.what.empty()) return absl::OkStatus();  // it has never served
   RETURN_IF_ERROR(CheckNoServerMount(launcher_.cluster(), volume_));
   launcher_.options().say(absl::StrCat(server.spec.engine, " on volume ", volume_, " stopped"));
   return absl::OkStatus();
 }
 
-absl::StatusOr<ObservedServer> HostControl::Observe(const SavedServer& server) {
+absl::StatusOr<servers::ObservedServer> HostControl::Observe(const servers::SavedServer& server) {
   const ServerSpec& spec = server.spec;
   const auto latest = register_.Read();
   if (latest.ok() ? latest->generation != spec.generation : absl::IsNotFound(latest.status()))
-    return control::ChangedByAnotherCommand(volume_);
-  ASSIGN_OR_RETURN(auto hosts, control::ListCandidates(launcher_.cluster(), volume_));
+    return servers::ChangedByAnotherCommand(volume_);
+  ASSIGN_OR_RETURN(auto hosts, servers::ListCandidates(launcher_.cluster(), volume_));
   if (const ServerReport* serving = ActiveCandidateOf(hosts)) {
     const auto active = hosts.begin() + (serving - hosts.data());
     std::rotate(hosts.begin(), active, active + 1);
   }
-  ObservedServer seen{control::ViewOnHosts(volume_, spec, hosts)};
+  servers::ObservedServer seen{servers::ViewOnHosts(volume_, spec, hosts)};
   seen.view.expected_reports = expected_;
   seen.view.min_epoch = min_epoch_;
   if (spec.clone_id != 0)  // its candidates have to be started first
@@ -249,7 +250,8 @@ absl::StatusOr<ObservedServer> HostControl::Observe(const SavedServer& server) {
   return seen;
 }
 
-absl::Status HostControl::Hold(SavedServer& server, absl::FunctionRef<bool(bool)> rewrite) {
+absl::Status HostControl::Hold(servers::SavedServer& server,
+                               absl::FunctionRef<bool(bool)> rewrite) {
   const control::Cluster cluster = launcher_.cluster();
   ServerSpec& spec = server.spec;
   ASSIGN_OR_RETURN(spec, ReadSpecOrNone(cluster, volume_));
@@ -263,7 +265,7 @@ absl::Status HostControl::Hold(SavedServer& server, absl::FunctionRef<bool(bool)
   RETURN_IF_ERROR(Advance(spec));
   // It stops cleanly, after the pools have drained. One that does not stop is left to be fenced.
   absl::Status done =
-      control::AwaitNoServer(cluster, volume_, process::Millis(control::kHoldTimeout.millis() / 2));
+      servers::AwaitNoServer(cluster, volume_, process::Millis(control::kHoldTimeout.millis() / 2));
   if (absl::IsDeadlineExceeded(done)) done = absl::OkStatus();
   const bool is_rewritten = done.ok() && rewrite(true);
   done.Update(Advance(spec));
@@ -274,20 +276,20 @@ absl::Status HostControl::Hold(SavedServer& server, absl::FunctionRef<bool(bool)
 absl::Status HostControl::PrepareSuccessor(ServerSpec& spec) {
   ASSIGN_OR_RETURN(const auto view, control::VolumeView::Of(launcher_.cluster(), volume_));
   min_epoch_ = view.state().epoch_number();  // the backtrack's, or already the successor's
-  ASSIGN_OR_RETURN(const auto hosts, control::ListCandidates(launcher_.cluster(), volume_));
+  ASSIGN_OR_RETURN(const auto hosts, servers::ListCandidates(launcher_.cluster(), volume_));
   const bool have_failed = !hosts.empty() && std::ranges::all_of(hosts, &ServerReport::has_failed);
   return have_failed ? Advance(spec) : absl::OkStatus();
 }
 
-absl::StatusOr<int> HostControl::AwaitReplicas(const SavedServer& server) {
-  return control::AwaitHostReplicas(launcher_.cluster(), volume_, server.spec);
+absl::StatusOr<int> HostControl::AwaitReplicas(const servers::SavedServer& server) {
+  return servers::AwaitHostReplicas(launcher_.cluster(), volume_, server.spec);
 }
 
-absl::Status HostControl::Remove(const SavedServer& leftover) {
+absl::Status HostControl::Remove(const servers::SavedServer& leftover) {
   RETURN_IF_ERROR(RemoveClientFiles(launcher_.dir(), volume_));
-  RETURN_IF_ERROR(control::RetirePorts(launcher_.cluster(), volume_, leftover.spec));
+  RETURN_IF_ERROR(servers::RetirePorts(launcher_.cluster(), volume_, leftover.spec));
   RETURN_IF_ERROR(register_.Remove(leftover.spec));
-  return control::AwaitServerRemoved(launcher_.cluster(), volume_);
+  return servers::AwaitServerRemoved(launcher_.cluster(), volume_);
 }
 
 }  // namespace hexad::launcher

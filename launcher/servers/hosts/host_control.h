@@ -9,26 +9,27 @@
 #include <utility>
 
 #include "launcher/launcher.h"
-#include "launcher/servers/hosts/host_ports.h"
 #include "servers/commands/server_control.h"
+#include "servers/hosts/host_ports.h"
 
 namespace hexad::launcher {
 
-class HostControl final : public ServerControl {
+class HostControl final : public servers::ServerControl {
  public:
   HostControl(Launcher& launcher, std::string volume)
       : launcher_(launcher), volume_(std::move(volume)) {}
 
-  absl::StatusOr<SavedServer> Read() override;
-  absl::StatusOr<ServerPlan> Plan(const ServerRequest& request) override;
-  absl::StatusOr<bool> TryOptions(const ServerRequest& request, bool restarts,
-                                  ServerPlan& plan) override;
-  absl::Status Apply(SavedServer& server, bool is_changed) override;
-  absl::StatusOr<ObservedServer> Observe(const SavedServer& server) override;
+  absl::StatusOr<servers::SavedServer> Read() override;
+  absl::StatusOr<servers::ServerPlan> Plan(const servers::ServerRequest& request) override;
+  absl::StatusOr<bool> TryOptions(const servers::ServerRequest& request, bool restarts,
+                                  servers::ServerPlan& plan) override;
+  absl::Status Apply(servers::SavedServer& server, bool is_changed) override;
+  absl::StatusOr<servers::ObservedServer> Observe(const servers::SavedServer& server) override;
   // Stops a server that has an endpoint, and leaves any other to be fenced.
-  absl::Status Hold(SavedServer& server, absl::FunctionRef<bool(bool is_down)> rewrite) override;
-  absl::StatusOr<int> AwaitReplicas(const SavedServer& server) override;
-  absl::Status Remove(const SavedServer& leftover) override;
+  absl::Status Hold(servers::SavedServer& server,
+                    absl::FunctionRef<bool(bool is_down)> rewrite) override;
+  absl::StatusOr<int> AwaitReplicas(const servers::SavedServer& server) override;
+  absl::Status Remove(const servers::SavedServer& leftover) override;
 
   // For the wait after the last Apply.
   void ExpectCandidates(size_t count) { expected_ = count; }
@@ -36,7 +37,7 @@ class HostControl final : public ServerControl {
  private:
   struct PlannedClone {
     control::ServerSpec before;
-    ClonePorts ports;
+    servers::ClonePorts ports;
     bool has_given_port = false;
     size_t managers = 0;  // that will start a candidate for it
   };

@@ -7,7 +7,7 @@
 
 namespace hexad::launcher {
 
-absl::Status SaveBranchLogins(const Launcher& launcher, SavedServer server) {
+absl::Status SaveBranchLogins(const Launcher& launcher, servers::SavedServer server) {
   if (launcher.record().on_hosts() || server.spec.port == 0) return absl::OkStatus();
   server.spec.upgrade = {};
   absl::Status saved = RunRecipeTask(launcher, server, "save-logins");

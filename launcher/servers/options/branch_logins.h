@@ -11,7 +11,7 @@
 namespace hexad::launcher {
 
 // After an error the data must stay. REQUIRES: the server is stopped.
-absl::Status SaveBranchLogins(const Launcher& launcher, SavedServer server);
+absl::Status SaveBranchLogins(const Launcher& launcher, servers::SavedServer server);
 
 // Whether the branch did not admit everybody when they were saved.
 bool HasSavedLoginRules(const Launcher& launcher, const std::string& volume);

@@ -19,7 +19,7 @@ struct LocalOptionChange {
 // True if the server has reloaded them, and `after` is committed. False if they need a start: the caller
 // commits that. An error if they are invalid. REQUIRES: the cluster's lock.
 absl::StatusOr<bool> TryLocalOptions(const LocalCluster& local, const control::ServerSpec& before,
-                                     SavedServer& after, const LocalOptionChange& change);
+                                     servers::SavedServer& after, const LocalOptionChange& change);
 
 // The pid of the volume's mount, if its server responds to its supervisor; otherwise 0.
 pid_t ServingMount(const ClusterDir& dir, const std::string& volume,

@@ -4,23 +4,23 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/servers/server_wait.h"
 #include "launcher/servers/local_server.h"
 #include "launcher/servers/options/local_options.h"
-#include "launcher/servers/options/running_options.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 #include "servers/engines/mariadb_session.h"
 #include "servers/engines/server_url.h"
 #include "servers/engines/superuser.h"
+#include "servers/options/running_options.h"
+#include "servers/reports/server_wait.h"
 
 namespace hexad::launcher {
 namespace {
 
-absl::Status AddFactsOfHosts(const Launcher& launcher, const Engine& engine,
+absl::Status AddFactsOfHosts(const Launcher& launcher, const servers::Engine& engine,
                              const std::string& volume, ServerFacts& facts) {
-  ASSIGN_OR_RETURN(const auto candidates, control::ListCandidates(launcher.cluster(), volume));
-  RemoteServer remote{.hosts = {}, .port = facts.spec.port, .dir = launcher.dir().shown()};
+  ASSIGN_OR_RETURN(const auto candidates, servers::ListCandidates(launcher.cluster(), volume));
+  servers::RemoteServer remote{.hosts = {}, .port = facts.spec.port, .dir = launcher.dir().shown()};
   if (facts.spec.clone_id != 0) remote.dir += "/clones/" + volume;
   if (facts.spec.endpoint.pause_after_ms > 0) remote.connect_timeout_s = 10;
   const servers::ServerReport* active = servers::ActiveCandidateOf(candidates);
@@ -29,7 +29,7 @@ absl::Status AddFactsOfHosts(const Launcher& launcher, const Engine& engine,
     if (one.options && (&one == active || facts.version.empty()))
       facts.version = one.options->version;
   }
-  if (remote.port != 0 && !remote.hosts.empty()) facts.url = ServerUrl(engine, remote);
+  if (remote.port != 0 && !remote.hosts.empty()) facts.url = servers::ServerUrl(engine, remote);
   return absl::OkStatus();
 }
 
@@ -40,9 +40,9 @@ std::optional<bool> PostgresAdmits(const std::string& response) {
   return absl::StrContains(response, "C28000") ? std::optional(false) : std::nullopt;
 }
 
-std::optional<bool> MariadbAdmits(const ServerProbe& probe) {
-  const std::string response = LogInToMariadb(probe, "root", "");
-  if (response.starts_with('\0')) return !QueryMariadb(probe, "DO 1").empty();
+std::optional<bool> MariadbAdmits(const servers::ServerProbe& probe) {
+  const std::string response = servers::LogInToMariadb(probe, "root", "");
+  if (response.starts_with('\0')) return !servers::QueryMariadb(probe, "DO 1").empty();
   return absl::StrContains(response, "#28000") ? std::optional(false) : std::nullopt;
 }
 
@@ -58,7 +58,7 @@ absl::StatusOr<ServerFacts> InspectServer(const Launcher& launcher, const std::s
                             process::Command({"status"})});
   }
   ServerFacts facts{*spec};
-  const Engine& recipe = *FindEngine(engine);
+  const servers::Engine& recipe = *servers::FindEngine(engine);
   if (launcher.record().on_hosts()) {
     RETURN_IF_ERROR(AddFactsOfHosts(launcher, recipe, volume, facts));
     return facts;
@@ -67,20 +67,21 @@ absl::StatusOr<ServerFacts> InspectServer(const Launcher& launcher, const std::s
     if (old.volume == volume) facts.spec.options = old.options;
   }
   const std::string recipe_dir = ServingOf(launcher.dir(), recipe, {volume, *spec}).recipe_dir;
-  facts.version = RecipeVersion(recipe_dir);
-  if (spec->port != 0) facts.url = UrlAsSuperuser(recipe, recipe_dir, spec->port);
+  facts.version = servers::RecipeVersion(recipe_dir);
+  if (spec->port != 0) facts.url = servers::UrlAsSuperuser(recipe, recipe_dir, spec->port);
   return facts;
 }
 
 std::optional<bool> AdmitsWithoutPassword(const Launcher& launcher, const std::string& volume) {
   if (launcher.record().on_hosts()) return std::nullopt;
   const auto spec = FindServerSpec(launcher, volume);
-  const Engine* engine = spec.ok() ? FindEngine(spec->engine) : nullptr;
+  const servers::Engine* engine = spec.ok() ? servers::FindEngine(spec->engine) : nullptr;
   if (engine == nullptr || ServingMount(launcher.dir(), volume, *spec) == 0) return std::nullopt;
-  const Serving serving = ServingOf(launcher.dir(), *engine, {volume, *spec});
-  const ServerProbe probe(*engine, serving);
+  const servers::Serving serving = ServingOf(launcher.dir(), *engine, {volume, *spec});
+  const servers::ServerProbe probe(*engine, serving);
   if (engine->hello.empty()) return MariadbAdmits(probe);
-  const std::string response = probe.Exchange(HelloAsSuperuser(*engine, serving.recipe_dir));
+  const std::string response =
+      probe.Exchange(servers::HelloAsSuperuser(*engine, serving.recipe_dir));
   if (engine->name == "postgres") return PostgresAdmits(response);
   if (response.starts_with("-NOAUTH")) return false;
   return response.starts_with("+PONG") ? std::optional(true) : std::nullopt;

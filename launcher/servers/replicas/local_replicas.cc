@@ -10,19 +10,19 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/faults.h"
 #include "launcher/servers/endpoint/pausing.h"
-#include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/replicas/primary_access.h"
-#include "launcher/servers/replicas/replica.h"
-#include "launcher/servers/server_process.h"
-#include "launcher/servers/supervisor_times.h"
 #include "launcher/users/allowed_users.h"
 #include "process/log_line.h"
 #include "process/log_rotation.h"
+#include "process/machine/file_lock.h"
 #include "process/status_macros.h"
 #include "process/users/own_filter.h"
 #include "servers/endpoint/link.h"
 #include "servers/engines/secret_store.h"
+#include "servers/replicas/replica.h"
+#include "servers/server_process.h"
+#include "servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
@@ -33,7 +33,7 @@ constexpr process::Millis kReplicaSupervisorTimeout{20'000};
 
 class ReplicaLoop {
  public:
-  ReplicaLoop(LocalCluster& local, ReplicaId id, SavedServer server)
+  ReplicaLoop(LocalCluster& local, ReplicaId id, servers::SavedServer server)
       : local_(local),
         id_(std::move(id)),
         server_(std::move(server)),
@@ -50,7 +50,7 @@ class ReplicaLoop {
         ended = absl::NotFoundError(dir.shown() + " was moved or deleted");
       } else if (server_.spec.stopped || id_.index > server_.spec.endpoint.replicas) {
         replica_.reset();  // a command stops this process
-        std::this_thread::sleep_for(kSteadyTick);
+        std::this_thread::sleep_for(servers::kSteadyTick);
       } else {
         std::this_thread::sleep_for(Step());
       }
@@ -65,7 +65,7 @@ class ReplicaLoop {
     if (!replica_) replica_.emplace(Options());
     const process::Millis pause = replica_->Step(server_.spec.run_generation(),
                                                  process::Millis(server_.spec.endpoint.max_lag_ms));
-    ReplicaReport report = replica_->Report();
+    servers::ReplicaReport report = replica_->Report();
     if (report.is_routed()) {
       link_.Offer({id_.index, report.generation, report.port, {report.process.pid}});
     } else {
@@ -81,7 +81,7 @@ class ReplicaLoop {
     return pause;
   }
 
-  ReplicaOptions Options() {
+  servers::ReplicaOptions Options() {
     const ClusterDir& dir = local_.dir();
     return {.place = {.volume = id_.volume,
                       .index = id_.index,
@@ -108,17 +108,18 @@ class ReplicaLoop {
 
   void Withdraw(bool is_planned) {
     if (!is_planned) return link_.Withdraw();
-    while (!link_.Drain()) std::this_thread::sleep_for(kTransitionTick);
+    while (!link_.Drain()) std::this_thread::sleep_for(servers::kTransitionTick);
   }
 
-  absl::StatusOr<ReplicaPrimary> Primary() const {
-    ASSIGN_OR_RETURN(const auto engine, EngineOf(server_));
+  absl::StatusOr<servers::ReplicaPrimary> Primary() const {
+    ASSIGN_OR_RETURN(const auto engine, servers::EngineOf(server_));
     ASSIGN_OR_RETURN(auto access, LocalPrimaryAccess(local_.dir(), server_));
-    ASSIGN_OR_RETURN(auto options, SecretStore(local_.dir().secrets_folder(), id_.volume)
+    ASSIGN_OR_RETURN(auto options, servers::SecretStore(local_.dir().secrets_folder(), id_.volume)
                                        .Reveal(*engine, server_.spec.options));
     const process::CacheSettings cache = local_.record().cache.With(server_.spec.cache);
-    return ReplicaPrimary{engine, std::move(access), std::move(options),
-                          cache.OrInDirectory(local_.dir().folder()), server_.spec.program_dirs};
+    return servers::ReplicaPrimary{engine, std::move(access), std::move(options),
+                                   cache.OrInDirectory(local_.dir().folder()),
+                                   server_.spec.program_dirs};
   }
 
   // A backtrack raises the generation first, and keeps its primary from starting until it is done.
@@ -134,29 +135,30 @@ class ReplicaLoop {
   }
 
   void Warn(const absl::Status& status) {
-    if (status.ok() || MonotonicMillis() < quiet_until_) return;
-    quiet_until_ = MonotonicMillis() + std::chrono::minutes(1);
+    if (status.ok() || servers::MonotonicMillis() < quiet_until_) return;
+    quiet_until_ = servers::MonotonicMillis() + std::chrono::minutes(1);
     Log(std::string(status.message()));
   }
 
   LocalCluster& local_;
   const ReplicaId id_;
-  SavedServer server_;
+  servers::SavedServer server_;
   endpoint::BackendLink link_;
-  ReplicaReport published_;
+  servers::ReplicaReport published_;
   process::Millis quiet_until_{};
-  std::optional<Replica> replica_;
+  std::optional<servers::Replica> replica_;
 };
 
 // Returns the names of the replicas that the reader address does not lead to yet.
-absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir, const SavedServer& server,
+absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir,
+                                             const servers::SavedServer& server,
                                              process::Millis since) {
   ProcessNames missing;
   std::optional<endpoint::EndpointReport> endpoint;
   for (int index = 1; index <= server.spec.endpoint.replicas; ++index) {
     const ReplicaId id{server.volume, index};
     const auto report = LoadReplicaReport(dir, id);
-    if (!report && MonotonicMillis() - since > kReplicaSupervisorTimeout) {
+    if (!report && servers::MonotonicMillis() - since > kReplicaSupervisorTimeout) {
       return process::Failed(absl::StatusCode::kUnavailable,
                              {absl::StrCat("replica ", id.name(), " has no supervisor"), "",
                               process::Command({"logs", id.name()})});
@@ -187,7 +189,7 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
          process::Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
                            "--replicas", absl::StrCat(replica.index)})});
   }
-  FileLock lock(ReplicaLockFile(dir, replica));
+  process::FileLock lock(ReplicaLockFile(dir, replica));
   // A command may be deleting the files of its predecessor.
   absl::Status locked = process::WaitUntil({"its lock", process::Millis(3'000), ""},
                                            [&] { return lock.TryAcquire(); });
@@ -209,12 +211,12 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
 }
 
 absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& volume) {
-  const process::Millis began = MonotonicMillis();
+  const process::Millis began = servers::MonotonicMillis();
   process::Millis said_at = began;
   int count = 0;
   absl::Status waited = process::WaitUntil(
       {"the replicas of volume " + volume,
-       std::chrono::duration_cast<process::Millis>(ReplicaCore::kStartTimeout),
+       std::chrono::duration_cast<process::Millis>(servers::ReplicaCore::kStartTimeout),
        process::Command({"status"}), local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), volume));
@@ -223,8 +225,8 @@ absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& 
                     : server.spec.endpoint.replicas;
         if (count == 0) return true;
         ASSIGN_OR_RETURN(const auto missing, MissingReplicas(local.dir(), server, began));
-        if (!missing.empty() && MonotonicMillis() - said_at >= kReplicaProgressInterval) {
-          said_at = MonotonicMillis();
+        if (!missing.empty() && servers::MonotonicMillis() - said_at >= kReplicaProgressInterval) {
+          said_at = servers::MonotonicMillis();
           local.options().say("waiting for replica " + missing.front() + " to catch up");
         }
         return missing.empty();
@@ -233,10 +235,11 @@ absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& 
   return count;
 }
 
-absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer& server) {
+absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const servers::SavedServer& server) {
   if (server.spec.engine != "postgres") return absl::OkStatus();
   const auto access = LocalPrimaryAccess(dir, server);
-  return access.ok() ? DropSurplusSlots(*access, server.spec.endpoint.replicas) : access.status();
+  return access.ok() ? servers::DropSurplusSlots(*access, server.spec.endpoint.replicas)
+                     : access.status();
 }
 
 absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number) {
@@ -258,7 +261,7 @@ absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& repl
 }
 
 absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
-  FileLock awake = AwakeLock(local.dir(), replica.volume);
+  process::FileLock awake = AwakeLock(local.dir(), replica.volume);
   {
     ASSIGN_OR_RETURN(const auto lock, local.Lock());
     ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), replica.volume));

@@ -17,7 +17,7 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
 absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& volume);
 
 // After the number of replicas was lowered, in case their supervisors were down.
-absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer& server);
+absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const servers::SavedServer& server);
 
 // Signals the replica's server, or its mount, and returns that pid.
 absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number);

@@ -12,15 +12,17 @@
 
 namespace hexad::launcher {
 
-absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const SavedServer& server) {
+absl::StatusOr<servers::PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir,
+                                                          const servers::SavedServer& server) {
   const std::string path = absl::StrCat(dir.secrets_folder(), "/", server.volume, "/replica-login");
-  PrimaryAccess access{.port = server.spec.server_port(),
-                       .login_help =
-                           "give Hexad an administrator's login: echo USER:PASSWORD | "
-                           "install -Dm 600 /dev/stdin " +
-                           process::Quoted(path)};
+  servers::PrimaryAccess access{.port = server.spec.server_port(),
+                                .login_help =
+                                    "give Hexad an administrator's login: echo USER:PASSWORD | "
+                                    "install -Dm 600 /dev/stdin " +
+                                    process::Quoted(path)};
   if (server.spec.engine == "postgres")
-    access.user = ReadSuperuser(ServingOf(dir, *FindEngine("postgres"), server).recipe_dir);
+    access.user =
+        servers::ReadSuperuser(ServingOf(dir, *servers::FindEngine("postgres"), server).recipe_dir);
   const auto text = hexad::process::ReadFile(path);
   if (absl::IsNotFound(text.status())) return access;
   if (!text.ok()) return text.status();

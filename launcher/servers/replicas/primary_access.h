@@ -8,6 +8,7 @@
 namespace hexad::launcher {
 
 // With the administrator's login that the user has given Hexad, if any.
-absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const SavedServer& server);
+absl::StatusOr<servers::PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir,
+                                                          const servers::SavedServer& server);
 
 }  // namespace hexad::launcher

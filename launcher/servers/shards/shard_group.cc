@@ -41,7 +41,7 @@ bool HasOtherVolume(const Launcher& launcher, const ShardSpec& group, int index)
 // This also marks its server as stopped. With `cloning_from`, its volume need not exist yet.
 absl::Status SaveShard(Launcher& launcher, const ShardSpec& shard,
                        compute::VolumeId cloning_from = {}) {
-  SavedServer server{.volume = shard.VolumeOf(shard.index)};
+  servers::SavedServer server{.volume = shard.VolumeOf(shard.index)};
   const auto is_own = [&shard](const control::ServerSpec& spec) { return IsInGroup(spec, shard); };
   ASSIGN_OR_RETURN(const compute::VolumeId id,
                    ForgetEarlierServer(launcher, server.volume, is_own));
@@ -186,21 +186,21 @@ absl::Status CreateGroup(Launcher& launcher, const ShardSpec& group) {
       RETURN_IF_ERROR(CheckFreeForGroup(launcher, group.VolumeOf(index)));
   }
   compute::CreateOptions pages;
-  pages.page_size = kServerPageSize;
+  pages.page_size = servers::kServerPageSize;
   return AssembleGroup(launcher, group, [&](int index) -> absl::Status {
     RETURN_IF_ERROR(PrepareName(launcher, group.VolumeOf(index)));
     return EnsureVolume(launcher, *engine, group.VolumeOf(index), pages);
   });
 }
 
-absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher, const ShardSpec& group,
-                                                      const ServerRequest& request) {
+absl::StatusOr<std::vector<servers::RunningServer>> ServeGroup(
+    Launcher& launcher, const ShardSpec& group, const servers::ServerRequest& request) {
   RETURN_IF_ERROR(CheckGroupComplete(group));
   // After an interrupted drop, the last shard is gone.
   RETURN_IF_ERROR(control::FindVolume(launcher.cluster(), group.VolumeOf(group.count)).status());
-  std::vector<RunningServer> shards;
+  std::vector<servers::RunningServer> shards;
   for (int index = 1; index <= group.count; ++index) {
-    ServerRequest one = request;
+    servers::ServerRequest one = request;
     one.volume = group.VolumeOf(index);
     if (one.port) *one.port += index - 1;
     ASSIGN_OR_RETURN(shards.emplace_back(), Serve(launcher, one));
@@ -235,7 +235,7 @@ absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const L
   for (int index = 1; index <= group.count; ++index) {
     v1::Target target;
     target.set_lsn(targets.at(index - 1));
-    ASSIGN_OR_RETURN(const BacktrackResult went,
+    ASSIGN_OR_RETURN(const servers::BacktrackResult went,
                      BacktrackWithServer(launcher, group.VolumeOf(index), target));
     undo.push_back(went.volume.newest_left() > 0 ? went.volume.newest_left() : target.lsn());
     launcher.options().say(

@@ -41,9 +41,8 @@ std::optional<std::string> InterruptedRestoreOf(const Launcher& launcher,
 absl::Status CreateGroup(Launcher& launcher, const control::ShardSpec& group);
 
 // Applies the request to each shard, and returns once they know each other. A port is the first of a row.
-absl::StatusOr<std::vector<RunningServer>> ServeGroup(Launcher& launcher,
-                                                      const control::ShardSpec& group,
-                                                      const ServerRequest& request);
+absl::StatusOr<std::vector<servers::RunningServer>> ServeGroup(
+    Launcher& launcher, const control::ShardSpec& group, const servers::ServerRequest& request);
 absl::Status StopGroup(Launcher& launcher, const control::ShardSpec& group);
 
 // These record their LSNs first, so that they can be repeated, and leave the servers stopped.

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/servers/shards/shard_role.h"
 #include "process/status_macros.h"
+#include "servers/checks/shard_role.h"
 #include "servers/replicas/redis_session.h"
 
 namespace hexad::launcher {
@@ -19,7 +19,7 @@ struct SlotView {
   bool has_moving_slot = false;  // or one without an owner
 };
 
-absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
+absl::StatusOr<SlotView> ReadSlots(servers::RedisSession& shard) {
   // Columns of CLUSTER NODES.
   constexpr size_t kFlags = 2;
   constexpr size_t kLink = 7;
@@ -48,14 +48,15 @@ absl::StatusOr<SlotView> ReadSlots(RedisSession& shard) {
 
 }  // namespace
 
-absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServer>& shards) {
+absl::Status AwaitSlots(const Launcher& launcher,
+                        const std::vector<servers::RunningServer>& shards) {
   const std::string& group = shards.front().spec.shard.group;
   std::set<std::set<std::string>> tables;
   bool has_moving_slot = false;
-  for (const RunningServer& shard : shards) {
-    ASSIGN_OR_RETURN(const PrimaryAccess access,
-                     AccessToShard(launcher.dir().secrets_folder(), shard));
-    RedisSession session(access);
+  for (const servers::RunningServer& shard : shards) {
+    ASSIGN_OR_RETURN(const servers::PrimaryAccess access,
+                     servers::AccessToShard(launcher.dir().secrets_folder(), shard));
+    servers::RedisSession session(access);
     absl::StatusOr<SlotView> view;
     const absl::Status waited = process::WaitUntil(
         {shard.volume, process::Millis(60'000), "", launcher.options().interrupted},
@@ -72,7 +73,7 @@ absl::Status AwaitSlots(const Launcher& launcher, const std::vector<RunningServe
                                           " are not checked: ", view.status().message()));
       continue;
     }
-    if (const auto demoted = FindDemotedShard(shard.volume, access))
+    if (const auto demoted = servers::FindDemotedShard(shard.volume, access))
       launcher.options().say(absl::StrCat("warning: ", demoted->what, ".  Next: ", demoted->next));
     tables.insert(view->ranges);
     has_moving_slot |= view->has_moving_slot;

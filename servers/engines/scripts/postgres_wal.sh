@@ -1,7 +1,7 @@
 # Turns full page writes on once PostgreSQL's WAL leaves the volume, because other disks can tear a page.
 #
 # hexad.conf includes full-pages.conf after the defaults, so a user's own setting wins. The file is blank
-# until then. While the server runs, its supervisor does the same (launcher/servers/postgres/wal_watch.h).
+# until then. While the server runs, its supervisor does the same (servers/checks/wal_watch.h).
 
 # Without archiving, the end of every base backup deletes the backup history files, and nothing else does.
 # So the absence of this one proves a backup, however short it was, and also after a crash.

@@ -1,4 +1,4 @@
-# Makes a local server or pool admit only the cluster's users (launcher/servers/users/server_filter.h).
+# Makes a local server or pool admit only the cluster's users (servers/server_filter.h).
 
 # preload_filter LIBRARY PROGRAM: for the next exec. The loader would run the program without a library
 # that it cannot load, or if the program is static, setuid or has capabilities. So the library is asked.

@@ -13,7 +13,7 @@
 #include "launcher/hosts/admin_directory.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/hosts/join.h"
-#include "launcher/machine/run_program.h"
+#include "process/machine/run_program.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
@@ -138,8 +138,10 @@ TEST_F(InitAndJoin, InstallsEachRolesCertificateWithItsModes) {
 
 TEST_F(InitAndJoin, GnuTarAgreesOnTheFormat) {
   fs::create_directory(Path("unpacked"));
-  ASSERT_TRUE(RunProgram({"tar", "-xf", Path("prod/fd00__3.tar"), "-C", Path("unpacked")}).ok);
-  ASSERT_TRUE(RunProgram({"tar", "-cf", Path("again.tar"), "-C", Path("unpacked"), "."}).ok);
+  ASSERT_TRUE(
+      process::RunProgram({"tar", "-xf", Path("prod/fd00__3.tar"), "-C", Path("unpacked")}).ok);
+  ASSERT_TRUE(
+      process::RunProgram({"tar", "-cf", Path("again.tar"), "-C", Path("unpacked"), "."}).ok);
   EXPECT_EQ(DecodeBundle(Text("again.tar")).value().files,
             DecodeBundle(Text("prod/fd00__3.tar")).value().files);
 }
@@ -258,8 +260,8 @@ TEST_F(InitAndJoin, AllHostsAreRenamedAtOnceAndKeepTheirNodes) {
 TEST_F(InitAndJoin, ExtraServerNamesOutlastARenewal) {
   const auto is_valid_for = [this](const char* name) {
     return Join("prod/h1.tar").ok() &&
-           RunProgram({"openssl", "verify", "-CAfile", Path("prod/ca.crt"), "-verify_hostname",
-                       name, Path("etc/hexad/server/tls.crt")})
+           process::RunProgram({"openssl", "verify", "-CAfile", Path("prod/ca.crt"),
+                                "-verify_hostname", name, Path("etc/hexad/server/tls.crt")})
                .ok;
   };
   Init({.server_names = "db.test, 10.0.0.9"});

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/servers/hosts/host_ports.h"
-#include "launcher/servers/pool/server_capacity.h"
 #include "servers/core/branch_expiry.h"
 #include "servers/engines/password_hash.h"
+#include "servers/hosts/host_ports.h"
+#include "servers/pool/server_capacity.h"
 
 namespace hexad::launcher {
 namespace {
@@ -33,10 +33,10 @@ TEST(BranchNames, AreStableValidAndDistinct) {
 }
 
 TEST(BranchPorts, ReturnToTheirNameAndGoToOthersLast) {
-  ClonePorts ports{.range = {8000, 8003}};
+  servers::ClonePorts ports{.range = {8000, 8003}};
   const auto assign = [&ports](const char* volume) {
     control::ServerSpec spec{.engine = "redis", .clone_id = 1};
-    EXPECT_TRUE(AssignHostPorts(volume, spec, {}, ports).ok());
+    EXPECT_TRUE(servers::AssignHostPorts(volume, spec, {}, ports).ok());
     ports.retired.Add(volume, spec);
     return spec.port;
   };
@@ -44,7 +44,7 @@ TEST(BranchPorts, ReturnToTheirNameAndGoToOthersLast) {
                                   assign("c"), assign("d"), assign("e")};
   EXPECT_THAT(given, testing::ElementsAre(8000, 8001, 8000, 8002, 8003, 8001));
   for (int port = 1; port < 1'000; ++port) ports.retired.Add(absl::StrCat(port), {.port = port});
-  EXPECT_EQ(ports.retired.entries.size(), control::RetiredPorts::kMaxVolumes);
+  EXPECT_EQ(ports.retired.entries.size(), servers::RetiredPorts::kMaxVolumes);
 }
 
 TEST(BranchExpiries, WaitForTheWholePeriodAndForClientsAfterAnOutage) {
@@ -62,10 +62,10 @@ TEST(BranchExpiries, WaitForTheWholePeriodAndForClientsAfterAnOutage) {
 }
 
 TEST(PoolCapacity, AsksOnlyWhenThePoolGrowsOrIsRefused) {
-  ServerCapacity capacity;
+  servers::ServerCapacity capacity;
   process::Millis now{};
   int questions = 0;
-  const auto step = [&](ServerCapacity::Use use) {
+  const auto step = [&](servers::ServerCapacity::Use use) {
     return capacity.Step(use, now += process::Millis(1'000), [&]() -> absl::StatusOr<int> {
       ++questions;
       return 40 - use.connections;
@@ -81,15 +81,16 @@ TEST(PoolCapacity, AsksOnlyWhenThePoolGrowsOrIsRefused) {
 
 TEST(EnginePrograms, TheLatestFourAreKept) {
   std::vector<std::string> directories;
-  for (const char* one : {"/a", "/b", "/c", "/a", "/d", "/e"}) PreferPrograms(one, directories);
+  for (const char* one : {"/a", "/b", "/c", "/a", "/d", "/e"})
+    servers::PreferPrograms(one, directories);
   EXPECT_THAT(directories, testing::ElementsAre("/e", "/d", "/a", "/c"));
-  PreferPrograms(kDefaultPrograms, directories);
+  servers::PreferPrograms(servers::kDefaultPrograms, directories);
   EXPECT_TRUE(directories.empty());
 }
 
 TEST(MysqlPasswords, AgreeWithCrypt) {
-  EXPECT_EQ(Sha256Crypt("x", "pepper"), "cJYOJVpQVGhRhcMGrGHhEyhTPqv3DoBmO3RYYu3D.I9");
-  EXPECT_EQ(Sha256Crypt(std::string(70, 'y'), "0123456789abcdef"),
+  EXPECT_EQ(servers::Sha256Crypt("x", "pepper"), "cJYOJVpQVGhRhcMGrGHhEyhTPqv3DoBmO3RYYu3D.I9");
+  EXPECT_EQ(servers::Sha256Crypt(std::string(70, 'y'), "0123456789abcdef"),
             "vkV1q1zpQQOOgXIdl9MXyJIW4sJU7sA2c.St3OR1hQA");
 }
 

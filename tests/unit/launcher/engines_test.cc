@@ -45,8 +45,8 @@ leave_history() { printf 'backtracks=%s ' "$backtracks"; notice 'went back'; }
 serve() { become printf '%s' "serve${LEAKED-}"; }
 )sh";
 
-Engine Fake() {
-  Engine engine = Postgres();
+servers::Engine Fake() {
+  servers::Engine engine = servers::Postgres();
   engine.name = "fake";
   engine.script = kScript;
   return engine;
@@ -76,8 +76,8 @@ class ServeScript : public testing::Test {
     return output;
   }
   std::string Serve(const std::string& lineage = "1 false false") {
-    const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
-    std::ofstream(LineageFile(serving_.recipe_dir)) << lineage << "\n";
+    const std::vector<std::string> command = servers::CommandToServe(engine_, serving_).value();
+    std::ofstream(servers::LineageFile(serving_.recipe_dir)) << lineage << "\n";
     std::string line = prefix_ + "env LEAKED=yes";
     for (const std::string& word : command) absl::StrAppend(&line, " ", process::Quoted(word));
     return Shell(line);
@@ -88,14 +88,14 @@ class ServeScript : public testing::Test {
   }
   process::Problem ExpectRefusal() {
     EXPECT_EQ(Serve(), "");
-    EXPECT_EQ(exit_code_, kRefusesData);
-    return process::ProblemOf(RecipeRefusal(engine_, serving_));
+    EXPECT_EQ(exit_code_, servers::kRefusesData);
+    return process::ProblemOf(servers::RecipeRefusal(engine_, serving_));
   }
 
   std::string root_;
   std::string prefix_;  // of the shell command that runs the script
-  Engine engine_ = Fake();
-  Serving serving_;
+  servers::Engine engine_ = Fake();
+  servers::Serving serving_;
   int exit_code_ = -1;
 };
 
@@ -138,9 +138,9 @@ TEST_F(ServeScript, TheNoticesOfACloneOutlastAFailedStart) {
   EXPECT_EQ(Serve("2 true false"), "a ");
   Shell("rm fail");
   EXPECT_EQ(Serve("2 true false"), "a serve");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), ElementsAre("detached"));
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), ElementsAre("detached"));
   Serve("2 true false");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
 }
 
 TEST_F(ServeScript, TheLastTextGivenIsTheLastThatRan) {
@@ -184,9 +184,9 @@ TEST_F(ServeScript, AnImportIsNotAClone) {
 TEST_F(ServeScript, CountsTheBacktracksThatTheDataMissed) {
   Serve();
   EXPECT_EQ(Serve("1 false true 90"), "backtracks=1 serve");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), ElementsAre("went back"));
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), ElementsAre("went back"));
   EXPECT_EQ(Serve("1 false false 90"), "serve");
-  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_THAT(servers::RecipeNotices(serving_.recipe_dir), IsEmpty());
   EXPECT_EQ(Serve("1 false true 90 200 300"), "backtracks=2 serve");
 }
 
@@ -212,9 +212,10 @@ TEST_F(ServeScript, AppliesARepeatedOptionOnceMore) {
   serving_.options = {"--a=1", "--b=1"};
   Serve();
   Shell("echo \"A = '2'\" >fake/data/postgresql.auto.conf");
-  EXPECT_TRUE(MayBeOverridden(engine_, {"--a=1"}, root_ + "/volume"));
-  EXPECT_FALSE(MayBeOverridden(engine_, {"--b=1"}, root_ + "/volume"));
-  ASSERT_TRUE(RepeatOptions(engine_, {"--a=1", "--b=rolled back"}, serving_.recipe_dir).ok());
+  EXPECT_TRUE(servers::MayBeOverridden(engine_, {"--a=1"}, root_ + "/volume"));
+  EXPECT_FALSE(servers::MayBeOverridden(engine_, {"--b=1"}, root_ + "/volume"));
+  ASSERT_TRUE(
+      servers::RepeatOptions(engine_, {"--a=1", "--b=rolled back"}, serving_.recipe_dir).ok());
   EXPECT_EQ(Serve(), "a[a = '1'] serve");
   EXPECT_EQ(Serve(), "serve");
 }
@@ -231,7 +232,8 @@ TEST_F(ServeScript, UndoesAnOptionOfAFailedStart) {
 
 TEST_F(ServeScript, KeepsOptionsOutOfItsArguments) {
   serving_.options = {"--primary_conninfo=password=secret"};
-  EXPECT_THAT(CommandToServe(engine_, serving_).value(), testing::Each(Not(HasSubstr("secret"))));
+  EXPECT_THAT(servers::CommandToServe(engine_, serving_).value(),
+              testing::Each(Not(HasSubstr("secret"))));
 }
 
 TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
@@ -241,7 +243,7 @@ TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
   EXPECT_THAT(refusal.why, HasSubstr("../../../out, which is outside volume shop"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
-  EXPECT_TRUE(RecipeRefusal(engine_, serving_).ok());
+  EXPECT_TRUE(servers::RecipeRefusal(engine_, serving_).ok());
   EXPECT_EQ(Shell("rm -r ../out && cat fake/data/it*/t"), "row\n");
 }
 
@@ -272,7 +274,7 @@ TEST_F(ServeScript, AFolderOfNoEngineIsLeftAlone) {
 }
 
 TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
-  engine_ = Postgres();
+  engine_ = servers::Postgres();
   Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
   EXPECT_EQ(
       ExpectRefusal().next,
@@ -289,27 +291,27 @@ TEST_F(ServeScript, EachAssembledScriptPassesShellcheck) {
   std::ofstream(root_ + "/tls.key") << files.key;
   std::ofstream(root_ + "/password") << "example";
   serving_.secrets_dir = root_;
-  const auto shellcheck = [this](const Engine& engine) {
-    const std::string script = CommandToServe(engine, serving_).value().back();
+  const auto shellcheck = [this](const servers::Engine& engine) {
+    const std::string script = servers::CommandToServe(engine, serving_).value().back();
     EXPECT_EQ(
         Shell("shellcheck --norc --shell=sh --exclude=SC2034,SC2016 " + process::Quoted(script)),
         "");
     EXPECT_EQ(exit_code_, 0) << engine.name;
   };
-  for (const Engine& engine : AllEngines()) shellcheck(engine);
+  for (const servers::Engine& engine : servers::AllEngines()) shellcheck(engine);
   serving_.has_pool = true;
-  shellcheck(Postgres());
+  shellcheck(servers::Postgres());
 }
 
 // Only a server that is not started by root sees the cluster's path. No FUSE device is needed here.
 TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
   DropRoot();
   serving_.port = 1;  // none of these listens on it
-  const std::vector<std::pair<Engine, std::string>> checks = {
-      {Postgres(), "single_user 'SELECT 1'"},
-      {Mariadb(), R"(echo 'SHUTDOWN;' >>"$temporary/init.sql"
+  const std::vector<std::pair<servers::Engine, std::string>> checks = {
+      {servers::Postgres(), "single_user 'SELECT 1'"},
+      {servers::Mariadb(), R"(echo 'SHUTDOWN;' >>"$temporary/init.sql"
                      "$@" --skip-networking --socket=../temporary/socket)"},
-      {Redis(), R"("$@" --port 0 --unixsocket socket >&2 &
+      {servers::Redis(), R"("$@" --port 0 --unixsocket socket >&2 &
                    until redis-cli -s socket set k v >&2; do kill -0 $!; sleep 0.05; done
                    kill $! && wait $!)"}};
   for (const auto& [engine, check] : checks) {
@@ -322,7 +324,7 @@ TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
 }
 
 TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
-  engine_ = Postgres();
+  engine_ = servers::Postgres();
   if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.install;
   DropRoot();
   serving_.port = 1;
@@ -337,7 +339,7 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
       COPY (SELECT 1) TO PROGRAM 'kill -KILL $$ \$PPID'" >&2
   })sh";
   Serve();
-  engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
+  engine_.script = servers::Postgres().script + "serve() { single_user 'TABLE public.t'; }";
   const process::Problem refusal = ExpectRefusal();
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4) + " && rm -r ../kept");
   Shell(ExpectRefusal().next);
@@ -348,11 +350,11 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
 using SecretOptions = ServeScript;
 
 TEST_F(SecretOptions, AreReplacedByStableReferences) {
-  const SecretStore store(root_ + "/secrets", "shop");
-  const std::vector<std::pair<Engine, std::vector<std::string>>> cases = {
-      {Redis(), {"--requirepass", "sesame", "--hz", "5", "--user", "a", ">sesame", ""}},
-      {Mariadb(), {"--report_password", "sesame", "--log-bin"}},
-      {Postgres(), {"-c", "archive_command=upload sesame", "--app.jwt=sesame"}}};
+  const servers::SecretStore store(root_ + "/secrets", "shop");
+  const std::vector<std::pair<servers::Engine, std::vector<std::string>>> cases = {
+      {servers::Redis(), {"--requirepass", "sesame", "--hz", "5", "--user", "a", ">sesame", ""}},
+      {servers::Mariadb(), {"--report_password", "sesame", "--log-bin"}},
+      {servers::Postgres(), {"-c", "archive_command=upload sesame", "--app.jwt=sesame"}}};
   for (const auto& [engine, words] : cases) {
     const std::vector<std::string> concealed = store.Conceal(engine, words).value();
     EXPECT_THAT(concealed, testing::Each(Not(HasSubstr("sesame"))));
@@ -363,64 +365,77 @@ TEST_F(SecretOptions, AreReplacedByStableReferences) {
 }
 
 TEST_F(SecretOptions, ALostOneMustBeReplacedOrReset) {
-  const SecretStore store(root_ + "/secrets", "shop");
-  const std::vector<std::string> saved = store.Conceal(Redis(), {"--requirepass", "old"}).value();
-  const OptionChange change{.set = {"--requirepass", "new"}};
-  EXPECT_NE(store.Merge(Redis(), saved, change).value(), saved);
-  EXPECT_THAT(store.Reveal(Redis(), saved).value(), ElementsAre("--requirepass", "old"));
+  const servers::SecretStore store(root_ + "/secrets", "shop");
+  const std::vector<std::string> saved =
+      store.Conceal(servers::Redis(), {"--requirepass", "old"}).value();
+  const servers::OptionChange change{.set = {"--requirepass", "new"}};
+  EXPECT_NE(store.Merge(servers::Redis(), saved, change).value(), saved);
+  EXPECT_THAT(store.Reveal(servers::Redis(), saved).value(), ElementsAre("--requirepass", "old"));
   ASSERT_TRUE(store.Remove().ok());
-  EXPECT_TRUE(absl::IsFailedPrecondition(store.Reveal(Redis(), saved).status()));
-  EXPECT_FALSE(store.Merge(Redis(), saved, {.set = {"--hz", "5"}}).ok());
-  EXPECT_THAT(store.Merge(Redis(), saved, {.reset = {"requirepass"}}).value(), IsEmpty());
-  EXPECT_EQ(store.Reveal(Redis(), store.Merge(Redis(), saved, change).value()).value(), change.set);
+  EXPECT_TRUE(absl::IsFailedPrecondition(store.Reveal(servers::Redis(), saved).status()));
+  EXPECT_FALSE(store.Merge(servers::Redis(), saved, {.set = {"--hz", "5"}}).ok());
+  EXPECT_THAT(store.Merge(servers::Redis(), saved, {.reset = {"requirepass"}}).value(), IsEmpty());
+  EXPECT_EQ(
+      store.Reveal(servers::Redis(), store.Merge(servers::Redis(), saved, change).value()).value(),
+      change.set);
 }
 
 TEST(RedisOptions, FollowTheServersSyntax) {
-  EXPECT_THAT(OptionNames(Redis(), {"--save", "--SLAVEOF", "h", "1", "--requirepass", "--x",
-                                    "--hz 5", "--user", "a", "on"}),
-              ElementsAre("save", "replicaof", "requirepass", "hz", "user a"));
-  EXPECT_EQ(Redis().parse({"--requirepass", "a\"\n"}).at(0).line, "requirepass \"a\\\"\\n\"");
-  EXPECT_THAT(Redis().OptionsOfClone({"--slaveof", "h", "1", "--hz", "5"}),
+  EXPECT_THAT(
+      servers::OptionNames(servers::Redis(), {"--save", "--SLAVEOF", "h", "1", "--requirepass",
+                                              "--x", "--hz 5", "--user", "a", "on"}),
+      ElementsAre("save", "replicaof", "requirepass", "hz", "user a"));
+  EXPECT_EQ(servers::Redis().parse({"--requirepass", "a\"\n"}).at(0).line,
+            "requirepass \"a\\\"\\n\"");
+  EXPECT_THAT(servers::Redis().OptionsOfClone({"--slaveof", "h", "1", "--hz", "5"}),
               ElementsAre("--hz", "5"));
   for (const char* word :
        {"--dir /srv", "--port 1", "--daemonize yes", "--hz=5", "--hz", "--", ""}) {
-    EXPECT_FALSE(MergeOptions(Redis(), {}, {.set = {word}}).ok()) << word;
+    EXPECT_FALSE(servers::MergeOptions(servers::Redis(), {}, {.set = {word}}).ok()) << word;
   }
 }
 
 TEST(MariadbOptions, FollowTheServersSyntax) {
-  EXPECT_THAT(OptionNames(Mariadb(), {"--loose-skip_log_bin", "--skip-name-resolve", "-C", "ascii",
-                                      "--server-id", "2"}),
-              ElementsAre("log-bin", "skip-name-resolve", "character-set-server", "server-id"));
+  EXPECT_THAT(
+      servers::OptionNames(servers::Mariadb(), {"--loose-skip_log_bin", "--skip-name-resolve", "-C",
+                                                "ascii", "--server-id", "2"}),
+      ElementsAre("log-bin", "skip-name-resolve", "character-set-server", "server-id"));
   for (const char* word : {"--datadir=/srv", "-h/srv", "-P1", "--skip-networking",
                            "--defaults-file=f", "--!include f", "--", "x", ""}) {
-    EXPECT_FALSE(MergeOptions(Mariadb(), {}, {.set = {word}}).ok()) << word;
+    EXPECT_FALSE(servers::MergeOptions(servers::Mariadb(), {}, {.set = {word}}).ok()) << word;
   }
 }
 
 TEST(MariadbOptions, ACloneInheritsNoAddress) {
-  EXPECT_THAT(Mariadb().OptionsOfClone({"--loose-handlersocket-port=1", "--plugin-dir=/p"}),
-              ElementsAre("--plugin-dir=/p"));
-  EXPECT_THAT(Mysql().OptionsOfClone({"--admin_address=::1", "--admin-port=1"}), IsEmpty());
+  EXPECT_THAT(
+      servers::Mariadb().OptionsOfClone({"--loose-handlersocket-port=1", "--plugin-dir=/p"}),
+      ElementsAre("--plugin-dir=/p"));
+  EXPECT_THAT(servers::Mysql().OptionsOfClone({"--admin_address=::1", "--admin-port=1"}),
+              IsEmpty());
 }
 
 TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {
   const std::vector<std::string> saved = {"-c", "work_mem=1MB", "-N", "9"};
-  const OptionChange change{.set = {"-cjit=off", "--Work-Mem=2MB"}};
-  const std::vector<std::string> merged = MergeOptions(Postgres(), saved, change).value();
+  const servers::OptionChange change{.set = {"-cjit=off", "--Work-Mem=2MB"}};
+  const std::vector<std::string> merged =
+      servers::MergeOptions(servers::Postgres(), saved, change).value();
   EXPECT_THAT(merged, ElementsAre("--Work-Mem=2MB", "-N", "9", "-cjit=off"));
-  EXPECT_EQ(MergeOptions(Postgres(), merged, change).value(), merged);
-  EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"max-connections"}}).value(),
-              ElementsAre("-c", "work_mem=1MB"));
-  EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"all"}}).value(), IsEmpty());
-  EXPECT_EQ(process::ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
+  EXPECT_EQ(servers::MergeOptions(servers::Postgres(), merged, change).value(), merged);
+  EXPECT_THAT(
+      servers::MergeOptions(servers::Postgres(), saved, {.reset = {"max-connections"}}).value(),
+      ElementsAre("-c", "work_mem=1MB"));
+  EXPECT_THAT(servers::MergeOptions(servers::Postgres(), saved, {.reset = {"all"}}).value(),
+              IsEmpty());
+  EXPECT_EQ(process::ExitCodeOf(
+                servers::MergeOptions(servers::Postgres(), saved, {.reset = {"jit"}}).status()),
             process::ExitCode::kUsage);
 }
 
 TEST(MergedOptions, RejectUnusableOnes) {
   for (const char* word :
        {"-D/srv", "--data-directory=/srv", "-p1", "-c", "--jit", "--=1", "--a b=1", "x", ""}) {
-    EXPECT_EQ(process::ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()),
+    EXPECT_EQ(process::ExitCodeOf(
+                  servers::MergeOptions(servers::Postgres(), {}, {.set = {word}}).status()),
               process::ExitCode::kUsage)
         << word;
   }
@@ -428,30 +443,33 @@ TEST(MergedOptions, RejectUnusableOnes) {
 
 TEST(Engines, UnderstandWhatServersSay) {
   const auto of = [](const char* engine, const std::string& answer) {
-    return FindEngine(engine)->understand(answer);
+    return servers::FindEngine(engine)->understand(answer);
   };
-  EXPECT_EQ(of("postgres", "R\0\0\0\x08\0\0\0\0"s), Greeting::kServes);
-  EXPECT_EQ(of("postgres", "E\0\0\0\x50SFATAL\0VFATAL\0C57P03\0Mthe database"s), Greeting::kNotYet);
-  EXPECT_EQ(of("postgres", "E\0\0\0\x50SFATAL\0VFATAL\0C53300\0Mtoo many"s), Greeting::kServes);
-  EXPECT_EQ(of("postgres", "HTTP/1.1 400"), Greeting::kIsNoSuchServer);
+  EXPECT_EQ(of("postgres", "R\0\0\0\x08\0\0\0\0"s), servers::Greeting::kServes);
+  EXPECT_EQ(of("postgres", "E\0\0\0\x50SFATAL\0VFATAL\0C57P03\0Mthe database"s),
+            servers::Greeting::kNotYet);
+  EXPECT_EQ(of("postgres", "E\0\0\0\x50SFATAL\0VFATAL\0C53300\0Mtoo many"s),
+            servers::Greeting::kServes);
+  EXPECT_EQ(of("postgres", "HTTP/1.1 400"), servers::Greeting::kIsNoSuchServer);
   EXPECT_EQ(of("mariadb",
                "\x64\0\0\0\x0a"
                "10.11.19-MariaDB"s),
-            Greeting::kServes);
-  EXPECT_EQ(of("mariadb", ""), Greeting::kIsNoSuchServer);
-  EXPECT_EQ(of("mariadb", "+PONG\r\n"), Greeting::kIsNoSuchServer);
-  EXPECT_EQ(of("redis", "+PONG\r\n"), Greeting::kServes);
-  EXPECT_EQ(of("redis", "-NOPERM no ping\r\n"), Greeting::kServes);
-  EXPECT_EQ(of("redis", "-LOADING Redis is loading the dataset in memory\r\n"), Greeting::kNotYet);
-  EXPECT_EQ(of("redis", "E\0\0"s), Greeting::kIsNoSuchServer);
+            servers::Greeting::kServes);
+  EXPECT_EQ(of("mariadb", ""), servers::Greeting::kIsNoSuchServer);
+  EXPECT_EQ(of("mariadb", "+PONG\r\n"), servers::Greeting::kIsNoSuchServer);
+  EXPECT_EQ(of("redis", "+PONG\r\n"), servers::Greeting::kServes);
+  EXPECT_EQ(of("redis", "-NOPERM no ping\r\n"), servers::Greeting::kServes);
+  EXPECT_EQ(of("redis", "-LOADING Redis is loading the dataset in memory\r\n"),
+            servers::Greeting::kNotYet);
+  EXPECT_EQ(of("redis", "E\0\0"s), servers::Greeting::kIsNoSuchServer);
 }
 
 // What is configured, and why, is told to people in the same words.
 TEST(Engines, SettingsStandInTheirDocument) {
   std::ifstream in("docs/guides/databases.md");
   const std::string document(std::istreambuf_iterator<char>(in), {});
-  for (const Engine& engine : AllEngines()) {
-    for (const Setting& setting : engine.settings) {
+  for (const servers::Engine& engine : servers::AllEngines()) {
+    for (const servers::Setting& setting : engine.settings) {
       const std::string value =
           setting.value.empty() ? "empty" : absl::StrCat("`", setting.value, "`");
       EXPECT_THAT(document, HasSubstr(absl::StrCat("| ", engine.title, ": `", setting.name, "` | ",
@@ -461,17 +479,17 @@ TEST(Engines, SettingsStandInTheirDocument) {
 }
 
 TEST(Engines, ListenOnLoopbackOnly) {
-  for (const Engine& engine : AllEngines()) {
-    const auto address = std::ranges::find(engine.settings, "127.0.0.1"s, &Setting::value);
+  for (const servers::Engine& engine : servers::AllEngines()) {
+    const auto address = std::ranges::find(engine.settings, "127.0.0.1"s, &servers::Setting::value);
     ASSERT_TRUE(address != engine.settings.end()) << engine.name;
     EXPECT_THAT(address->name, testing::AnyOf("listen_addresses", testing::StartsWith("bind")));
   }
-  EXPECT_EQ(FindEngine("oracle"), nullptr);
+  EXPECT_EQ(servers::FindEngine("oracle"), nullptr);
 }
 
 // What a message of PostgreSQL's protocol says of its length is its length.
 TEST(Engines, PostgresIsGreetedInItsProtocol) {
-  const std::string& hello = FindEngine("postgres")->hello;
+  const std::string& hello = servers::FindEngine("postgres")->hello;
   ASSERT_GT(hello.size(), 8u);
   EXPECT_EQ(hello.substr(0, 3), "\0\0\0"s);
   EXPECT_EQ(static_cast<size_t>(hello[3]), hello.size());
@@ -480,9 +498,9 @@ TEST(Engines, PostgresIsGreetedInItsProtocol) {
 
 TEST(KnockTimes, AreRareUntilTheServerLogsSomething) {
   const auto at = [](int ms) {
-    return KnockTimes::Clock::time_point(std::chrono::milliseconds(ms));
+    return servers::KnockTimes::Clock::time_point(std::chrono::milliseconds(ms));
   };
-  KnockTimes times(at(0));
+  servers::KnockTimes times(at(0));
   std::vector<int> knocks;
   size_t log_bytes = 0;
   for (int ms = 0; ms < 1000; ms += 10) {

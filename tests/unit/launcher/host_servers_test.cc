@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "control/status/server_picture.h"
-#include "launcher/servers/hosts/host_router.h"
-#include "launcher/servers/hosts/host_spec.h"
-#include "launcher/servers/hosts/log_relay.h"
-#include "launcher/servers/hosts/server_needs.h"
-#include "launcher/servers/pool/console_response.h"
 #include "servers/commands/switchover.h"
+#include "servers/hosts/host_router.h"
+#include "servers/hosts/host_spec.h"
+#include "servers/hosts/log_relay.h"
+#include "servers/hosts/server_needs.h"
+#include "servers/pool/console_response.h"
+#include "servers/reports/server_picture.h"
 
 namespace hexad::control {
 namespace {
@@ -36,15 +36,15 @@ class HostServers : public testing::Test {
     return host;
   }
   static proto::Caller CallerOf(const ServerReport& host, uint64_t idle_ms = 0) {
-    return {.kind = kCandidateCaller,
+    return {.kind = servers::kCandidateCaller,
             .volume = "db",
             .name = host.name,
-            .state = EncodeCandidate(host),
+            .state = servers::EncodeCandidate(host),
             .idle_ms = idle_ms};
   }
   // "wait", "done" or the error's code.
   std::string Verdict(const std::vector<ServerReport>& hosts, int64_t waited_ms) {
-    servers::ServerView view = ViewOnHosts("db", spec_, hosts);
+    servers::ServerView view = servers::ViewOnHosts("db", spec_, hosts);
     view.min_epoch = 5;
     view.expected_reports = 2;
     elapsed_.AdvanceTo(Duration::Millis(waited_ms), view);
@@ -54,7 +54,7 @@ class HostServers : public testing::Test {
   }
   VolumePicture StatusOf(const std::vector<ServerReport>& hosts) const {
     VolumePicture volume{.name = "db", .epoch = 5};
-    AddServerOnHosts(spec_, hosts, volume);
+    servers::AddServerOnHosts(spec_, hosts, volume);
     return volume;
   }
 
@@ -63,22 +63,22 @@ class HostServers : public testing::Test {
 };
 
 TEST_F(HostServers, TheDefaultRangeHoldsTheMostClones) {
-  launcher::ServerRequest request{
+  servers::ServerRequest request{
       .engine = "postgres", .volume = "", .endpoint = {.pause_after_ms = 1'000}};
   const ServerSpec clone{.origin = "db", .clone_id = 1};
   std::map<std::string, ServerSpec> all;
-  for (size_t i = 0; i < kMaxServedClones; ++i) {
+  for (size_t i = 0; i < servers::kMaxServedClones; ++i) {
     request.volume = std::to_string(i);
     const ServerSpec spec =
-        launcher::PlanServerOnHosts(clone, request, all, {.random = 77 * i}).value();
-    EXPECT_FALSE(launcher::SharesPort(request.volume, spec, all));
-    EXPECT_TRUE(CheckPermitted({{{"db", "postgres"}}}, request.volume, spec).ok());
+        servers::PlanServerOnHosts(clone, request, all, {.random = 77 * i}).value();
+    EXPECT_FALSE(servers::SharesPort(request.volume, spec, all));
+    EXPECT_TRUE(servers::CheckPermitted({{{"db", "postgres"}}}, request.volume, spec).ok());
     all[request.volume] = spec;
   }
   request.volume = "more";
-  EXPECT_TRUE(launcher::SharesPort("more", all["7"], all));
+  EXPECT_TRUE(servers::SharesPort("more", all["7"], all));
   const auto refusal = [&] {
-    return process::ProblemOf(launcher::PlanServerOnHosts(clone, request, all).status());
+    return process::ProblemOf(servers::PlanServerOnHosts(clone, request, all).status());
   };
   EXPECT_THAT(refusal().why, testing::HasSubstr("100 clones"));
   all["7"].stopped = true;
@@ -92,7 +92,7 @@ TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
   host.notice = long_text;
   const proto::Caller caller = CallerOf(host);
   EXPECT_LE(caller.state.size(), proto::kMaxCallerStateBytes);
-  const ServerReport decoded = DecodeCandidate(caller).value_or(ServerReport());
+  const ServerReport decoded = servers::DecodeCandidate(caller).value_or(ServerReport());
   EXPECT_EQ(decoded.phase, Phase::kServing);
   EXPECT_EQ(decoded.generation, 2);
   EXPECT_EQ(decoded.epoch, 7);
@@ -104,7 +104,7 @@ TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
   const std::string path(90, '/');
   ServerReport host = Host("h1", Phase::kServing);
   host.fitness = {.bundle = 3, .needs = servers::ServerNeeds{"10.11", std::vector(500, path)}};
-  const servers::ServerNeeds needs = DecodeCandidate(CallerOf(host))
+  const servers::ServerNeeds needs = servers::DecodeCandidate(CallerOf(host))
                                          .value_or(ServerReport())
                                          .fitness.value_or(servers::HostFitness())
                                          .needs.value_or(servers::ServerNeeds());
@@ -116,10 +116,10 @@ TEST_F(HostServers, NeedsThatDoNotFitAreLeftOutButNeverShortened) {
 TEST_F(HostServers, AnUnfitStandbyIsAProblemAndNoTargetOfASwitchover) {
   std::vector hosts = {Host("h1", Phase::kServing, 5), Host("h2", Phase::kStandby)};
   const auto refusal = [&](const std::string& host) {
-    return process::ProblemOf(launcher::CheckSwitchover(spec_, hosts, host)).why;
+    return process::ProblemOf(servers::CheckSwitchover(spec_, hosts, host)).why;
   };
   hosts[0].fitness = hosts[1].fitness = servers::HostFitness();
-  EXPECT_TRUE(launcher::CheckSwitchover(spec_, hosts, "h2").ok());
+  EXPECT_TRUE(servers::CheckSwitchover(spec_, hosts, "h2").ok());
   EXPECT_EQ(refusal("h3"), "no candidate of that name responds");
   hosts[1].fitness = {.obstacle = process::Problem{"", "it lacks x", ""}};
   EXPECT_EQ(refusal("h2"), "it lacks x");
@@ -139,7 +139,7 @@ TEST_F(HostServers, ASickHostGivesUpOnlyForAHostThatCanServe) {
 }
 
 TEST_F(HostServers, AServerNeedsItsProgramItsPluginsAndTheFilesThatItReads) {
-  const launcher::MappedCode code = launcher::ParseMappedCode(
+  const servers::MappedCode code = servers::ParseMappedCode(
       "1-2 r-xp 0 fe:00 1   /usr/sbin/mariadbd (deleted)\n"
       "2-3 rw-s 0 00:01 2   /dev/zero (deleted)\n"
       "3-4 r-xp 0 fe:00 3   /opt/my plugins/audit.so\n"
@@ -148,19 +148,19 @@ TEST_F(HostServers, AServerNeedsItsProgramItsPluginsAndTheFilesThatItReads) {
   EXPECT_THAT(code.files, testing::ElementsAre("/opt/my plugins/audit.so", "/usr/sbin/mariadbd"));
   EXPECT_EQ(code.replaced, "/usr/sbin/mariadbd");
   EXPECT_THAT(
-      launcher::FilesInOptions(launcher::Postgres(), {"-c", "config_file=/etc/a", "-c",
-                                                      "log_directory=/b", "-c", "ident_file=c/d"}),
+      servers::FilesInOptions(servers::Postgres(), {"-c", "config_file=/etc/a", "-c",
+                                                    "log_directory=/b", "-c", "ident_file=c/d"}),
       testing::ElementsAre("/etc/a"));
 }
 
 TEST_F(HostServers, OnlyRedisOpensTheDataOfAnOlderVersion) {
-  using launcher::FindUnmetNeed;
-  EXPECT_EQ(launcher::ParseEngineVersion("Redis server v=7.0.15 malloc=jemalloc-5.3.0"), "7.0");
-  EXPECT_EQ(launcher::ParseEngineVersion("mariadbd  Ver 10.11.6-MariaDB-0+deb12u1"), "10.11");
-  EXPECT_FALSE(FindUnmetNeed(launcher::Redis(), "10.0", {"7.0"}));
-  EXPECT_TRUE(FindUnmetNeed(launcher::Redis(), "7.0", {"8.0"}));
-  EXPECT_FALSE(FindUnmetNeed(launcher::Mariadb(), "10.11", {"10.11"}));
-  EXPECT_TRUE(FindUnmetNeed(launcher::Mariadb(), "11.8", {"10.11"}));
+  using servers::FindUnmetNeed;
+  EXPECT_EQ(servers::ParseEngineVersion("Redis server v=7.0.15 malloc=jemalloc-5.3.0"), "7.0");
+  EXPECT_EQ(servers::ParseEngineVersion("mariadbd  Ver 10.11.6-MariaDB-0+deb12u1"), "10.11");
+  EXPECT_FALSE(FindUnmetNeed(servers::Redis(), "10.0", {"7.0"}));
+  EXPECT_TRUE(FindUnmetNeed(servers::Redis(), "7.0", {"8.0"}));
+  EXPECT_FALSE(FindUnmetNeed(servers::Mariadb(), "10.11", {"10.11"}));
+  EXPECT_TRUE(FindUnmetNeed(servers::Mariadb(), "11.8", {"10.11"}));
 }
 
 TEST_F(HostServers, MalformedReportsAreIgnored) {
@@ -168,7 +168,7 @@ TEST_F(HostServers, MalformedReportsAreIgnored) {
   const std::string valid = caller.state;
   for (size_t i = 0; i < valid.size(); ++i) {
     caller.state = valid.substr(0, i);
-    EXPECT_FALSE(DecodeCandidate(caller).has_value()) << caller.state;
+    EXPECT_FALSE(servers::DecodeCandidate(caller).has_value()) << caller.state;
   }
   const std::map<std::string, std::string> edits = {{"\"failed\"", "\"dancing\""},
                                                     {":2", ":1e300"},
@@ -177,14 +177,14 @@ TEST_F(HostServers, MalformedReportsAreIgnored) {
                                                     {"\"next\"", "[]"}};
   for (const auto& [from, to] : edits) {
     caller.state = std::string(valid).replace(valid.find(from), from.size(), to);
-    EXPECT_FALSE(DecodeCandidate(caller).has_value()) << caller.state;
+    EXPECT_FALSE(servers::DecodeCandidate(caller).has_value()) << caller.state;
   }
 }
 
 TEST_F(HostServers, SilentAndReplacedProcessesAreLeftOut) {
   proto::Caller other_volume = CallerOf(Host("h3", Phase::kServing));
   other_volume.volume = "other";
-  const auto hosts = CandidatesOf(
+  const auto hosts = servers::CandidatesOf(
       {CallerOf(Host("h1", Phase::kServing), 3'500), CallerOf(Host("h2", Phase::kServing), 900),
        CallerOf(Host("h2", Phase::kStandby), 100), other_volume},
       "db");
@@ -252,30 +252,30 @@ TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
 
 TEST_F(HostServers, StatusNamesAMountThatNoCandidateReports) {
   VolumePicture volume{.name = "db", .mounted_at = "/mnt", .mount = proto::Caller{.host = "h9"}};
-  AddServerOnHosts(spec_, {Host("h1", Phase::kStandby)}, volume);
+  servers::AddServerOnHosts(spec_, {Host("h1", Phase::kStandby)}, volume);
   EXPECT_EQ(volume.server_status.state, ServerState::kUnsupervised);
   EXPECT_THAT(volume.server_status.problems.at(0).why, testing::HasSubstr("at /mnt on h9"));
 }
 
 TEST_F(HostServers, ANewServerGetsAPortOfItsOwn) {
-  launcher::ServerRequest request{.engine = "postgres", .volume = "copy"};
-  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().port, 7432);
-  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).value().port, 7433);
+  servers::ServerRequest request{.engine = "postgres", .volume = "copy"};
+  EXPECT_EQ(servers::PlanServerOnHosts({}, request, {}).value().port, 7432);
+  EXPECT_EQ(servers::PlanServerOnHosts({}, request, {{"db", spec_}}).value().port, 7433);
   request.port = 7432;
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).status()));
+      servers::PlanServerOnHosts({}, request, {{"db", spec_}}).status()));
   request.volume = "db";
-  EXPECT_EQ(launcher::PlanServerOnHosts(spec_, request, {{"db", spec_}}).value(), spec_);
+  EXPECT_EQ(servers::PlanServerOnHosts(spec_, request, {{"db", spec_}}).value(), spec_);
   request.engine = "redis";
-  EXPECT_TRUE(absl::IsFailedPrecondition(launcher::PlanServerOnHosts(spec_, request, {}).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(servers::PlanServerOnHosts(spec_, request, {}).status()));
 }
 
 TEST_F(HostServers, AnOptionWithAPasswordIsRefusedAndNotShown) {
-  launcher::ServerRequest request{.engine = "redis", .volume = "db"};
+  servers::ServerRequest request{.engine = "redis", .volume = "db"};
   request.options.set = {"--maxclients", "50"};
-  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().options, request.options.set);
+  EXPECT_EQ(servers::PlanServerOnHosts({}, request, {}).value().options, request.options.set);
   request.options.set = {"--masterauth", "hunter2"};
-  const absl::Status refused = launcher::PlanServerOnHosts({}, request, {}).status();
+  const absl::Status refused = servers::PlanServerOnHosts({}, request, {}).status();
   EXPECT_EQ(process::ExitCodeOf(refused), process::ExitCode::kUsage);
   EXPECT_THAT(std::string(refused.message()),
               testing::AllOf(testing::HasSubstr("masterauth"),
@@ -284,7 +284,7 @@ TEST_F(HostServers, AnOptionWithAPasswordIsRefusedAndNotShown) {
 
 TEST_F(HostServers, OnlyOptionsWithCredentialsAreRefused) {
   const auto accepts = [](const std::string& engine, const std::vector<std::string>& words) {
-    return launcher::PlanServerOnHosts(
+    return servers::PlanServerOnHosts(
                {}, {.engine = engine, .volume = "db", .options = {.set = words}}, {})
         .ok();
   };
@@ -309,7 +309,7 @@ TEST_F(HostServers, OnlyOptionsWithCredentialsAreRefused) {
 TEST_F(HostServers, TheLogIsRelayedLineByLineAndOnce) {
   const std::string path = testing::TempDir() + "relayed-" + std::to_string(getpid());
   std::vector<std::string> lines;
-  launcher::LogRelay relay(path, [&lines](const std::string& line) { lines.push_back(line); });
+  servers::LogRelay relay(path, [&lines](const std::string& line) { lines.push_back(line); });
   EXPECT_FALSE(relay.Relay());
   std::ofstream(path, std::ios::app) << "one\ntw";
   EXPECT_TRUE(relay.Relay());
@@ -330,22 +330,22 @@ class HostEndpoints : public HostServers {
     ServerReport peer = Host("h" + std::to_string(epoch), phase, epoch);
     peer.endpoint = endpoint;
     peer.endpoint->port = 7601;
-    return DecodeCandidate(CallerOf(peer)).value_or(ServerReport());
+    return servers::DecodeCandidate(CallerOf(peer)).value_or(ServerReport());
   }
-  launcher::HostRouter::Decision Step(const std::optional<std::vector<ServerReport>>& peers,
-                                      bool has_waiting_client = false) {
+  servers::HostRouter::Decision Step(const std::optional<std::vector<ServerReport>>& peers,
+                                     bool has_waiting_client = false) {
     return router_.Step({spec_, peers, own_, has_waiting_client}, now_);
   }
 
   const std::vector<ServerReport> paused_ = {Peer(Phase::kIdle, 0, {.has_served = true})};
-  launcher::HostRouter router_;
-  std::optional<launcher::Upstream> own_;
+  servers::HostRouter router_;
+  std::optional<servers::Upstream> own_;
   process::Millis now_{1};
 };
 
 TEST_F(HostEndpoints, ClientsGoToTheNewestServerOnceItIsReady) {
   EXPECT_EQ(Step({{Peer(Phase::kServing, 5), Peer(Phase::kServing, 4)}}).upstream,
-            (launcher::Upstream{"h5", 7601, 5}));
+            (servers::Upstream{"h5", 7601, 5}));
   EXPECT_FALSE(Step({{Peer(Phase::kServing, 5), Peer(Phase::kStarting, 6)}}).upstream);
   EXPECT_FALSE(Step({{Peer(Phase::kStopping, 6)}}).upstream);
   spec_.generation = 3;  // its server is about to restart
@@ -358,7 +358,7 @@ TEST_F(HostEndpoints, AStaleReportMakesNoLoop) {
   own_.reset();
   EXPECT_FALSE(Step({{Peer(Phase::kServing, 5)}}).upstream);
   EXPECT_TRUE(Step({{Peer(Phase::kServing, 7)}}).upstream);
-  now_ += launcher::HostRouter::kOwnEpochKeptFor;  // the volume may have been created again
+  now_ += servers::HostRouter::kOwnEpochKeptFor;  // the volume may have been created again
   EXPECT_TRUE(Step({{Peer(Phase::kServing, 1)}}).upstream);
 }
 
@@ -367,7 +367,7 @@ TEST_F(HostEndpoints, APausedServerStartsOnlyForAClientOrNewSettings) {
   EXPECT_FALSE(Step(paused_).may_start);
   EXPECT_TRUE(Step(paused_, /*has_waiting_client=*/true).may_start);
   EXPECT_TRUE(Step(paused_).may_start) << "the client has given up, and will retry";
-  now_ += launcher::HostRouter::kWakeOutlivesClient;
+  now_ += servers::HostRouter::kWakeOutlivesClient;
   EXPECT_FALSE(Step(paused_).may_start);
   const ServerReport wanting = Peer(Phase::kFailed, 0, {.wants_server = true});
   EXPECT_TRUE(Step({{wanting}}).may_start);
@@ -398,9 +398,9 @@ TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
 }
 
 TEST_F(HostEndpoints, InternalPortsCollideWithNoOther) {
-  const launcher::ServerRequest request{
+  const servers::ServerRequest request{
       .engine = "postgres", .volume = "copy", .port = 7602, .endpoint = {.pool = true}};
-  const ServerSpec spec = launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).value();
+  const ServerSpec spec = servers::PlanServerOnHosts({}, request, {{"db", spec_}}).value();
   EXPECT_EQ(spec.endpoint.server_port, 7601);
   EXPECT_EQ(spec.endpoint.pooled_port, 7603);
 }
@@ -414,19 +414,19 @@ TEST(PoolConsole, AResponseIsDecodedOnceCompleteAndDamageCrashesNothing) {
   const std::string response = message('T', two + "a" + after_name + "b" + after_name) +
                                message('D', two + std::string("\xff\xff\xff\xff\0\0\0\1x", 9)) +
                                message('Z', "I");
-  const absl::StatusOr<launcher::ConsoleRows> incomplete = absl::UnknownError("");
-  EXPECT_EQ(launcher::ParseConsoleResponse(response).value_or(incomplete).value(),
-            (launcher::ConsoleRows{{{"b", "x"}}}));
+  const absl::StatusOr<servers::ConsoleRows> incomplete = absl::UnknownError("");
+  EXPECT_EQ(servers::ParseConsoleResponse(response).value_or(incomplete).value(),
+            (servers::ConsoleRows{{{"b", "x"}}}));
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      launcher::ParseConsoleResponse(message('E', "no")).value_or(incomplete).status()));
+      servers::ParseConsoleResponse(message('E', "no")).value_or(incomplete).status()));
   std::mt19937 random(1);
   for (size_t i = 0; i < response.size(); ++i) {
-    EXPECT_FALSE(launcher::ParseConsoleResponse(response.substr(0, i)).has_value());
+    EXPECT_FALSE(servers::ParseConsoleResponse(response.substr(0, i)).has_value());
     for (int round = 0; round < 100; ++round) {
       std::string damaged = response;
       damaged[i] = static_cast<char>(random());
-      const auto rows = launcher::ParseConsoleResponse(damaged).value_or(incomplete);
-      EXPECT_LE(rows.value_or(launcher::ConsoleRows()).size(), 2);
+      const auto rows = servers::ParseConsoleResponse(damaged).value_or(incomplete);
+      EXPECT_LE(rows.value_or(servers::ConsoleRows()).size(), 2);
     }
   }
 }

@@ -18,12 +18,12 @@
 #include "absl/strings/str_replace.h"
 #include "control/jobs/job_codec.h"
 #include "control/recovery/plan_json.h"
-#include "control/servers/candidates.h"
 #include "launcher/fault_journal.h"
 #include "launcher/record_json.h"
 #include "launcher/replicas/replica_files.h"
 #include "process/read_file.h"
 #include "proto/release.h"
+#include "servers/reports/candidates.h"
 
 namespace hexad::launcher {
 namespace {
@@ -92,6 +92,7 @@ class JsonFormats : public testing::Test {
   // Decodes `text` as the kind of file that `name` starts with, and encodes it again.
   Text Transcode(const std::string& name, const std::string& text) {
     using namespace control;  // NOLINT(google-build-using-namespace)
+    using namespace servers;  // NOLINT(google-build-using-namespace)
     if (name.starts_with("cluster")) return Encoded(DecodeRecord(text), EncodeRecord);
     if (name == "process") return Encoded(DecodeIdentity(text), EncodeIdentity);
     if (name.starts_with("job_report")) return Encoded(DecodeJobReport(text), EncodeJobReport);
@@ -257,7 +258,7 @@ TEST_F(JsonFormats, BothEncodingsOfAServerReportKeepTheirBytes) {
   };
   EXPECT_EQ(EncodeReport(report), golden("supervisor_report"));
   report.phase = ServerPhase::kStopping;
-  EXPECT_EQ(control::EncodeCandidate(report) + "\n", golden("candidate"));
+  EXPECT_EQ(servers::EncodeCandidate(report) + "\n", golden("candidate"));
   const std::vector<std::tuple<ServerPhase, int, std::string>> stored = {
       {ServerPhase::kIdle, 0, "idle"},         {ServerPhase::kNoStorage, 1, "idle"},
       {ServerPhase::kFailed, 2, "failed"},     {ServerPhase::kStarting, 3, "starting"},
@@ -267,7 +268,7 @@ TEST_F(JsonFormats, BothEncodingsOfAServerReportKeepTheirBytes) {
   for (const auto& [phase, number, name] : stored) {
     report.phase = phase;
     EXPECT_EQ(Json::parse(EncodeReport(report)).at("phase"), number);
-    EXPECT_EQ(Json::parse(control::EncodeCandidate(report)).at("phase"), name);
+    EXPECT_EQ(Json::parse(servers::EncodeCandidate(report)).at("phase"), name);
   }
 }
 

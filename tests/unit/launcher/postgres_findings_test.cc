@@ -7,9 +7,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "control/servers/candidates.h"
-#include "launcher/servers/postgres/wal_findings.h"
+#include "servers/checks/wal_findings.h"
 #include "servers/engines/superuser.h"
+#include "servers/reports/candidates.h"
 
 namespace hexad::launcher {
 namespace {
@@ -44,15 +44,15 @@ class PostgresFindings : public testing::Test {
   }
   std::string Slots() const {
     servers::ServerFindings findings;
-    CheckReplicationSlots(data_, "it", findings);
+    servers::CheckReplicationSlots(data_, "it", findings);
     std::string text;
     for (const process::Problem& story : findings.problems) text += "problem: " + story.what + ";";
     for (const process::Problem& story : findings.notes) text += "note: " + story.what + ";";
     return text;
   }
-  bool ArchiverHasProblem(PostgresProcess archiver) const {
+  bool ArchiverHasProblem(servers::PostgresProcess archiver) const {
     servers::ServerFindings findings;
-    CheckArchiver(data_, archiver, "it", findings);
+    servers::CheckArchiver(data_, archiver, "it", findings);
     return !findings.problems.empty();
   }
 
@@ -60,8 +60,8 @@ class PostgresFindings : public testing::Test {
 };
 
 TEST_F(PostgresFindings, OnlyPhysicalWalSendersAndArchiversTakeWal) {
-  using enum PostgresProcess;
-  const std::vector<std::pair<std::string, PostgresProcess>> titles = {
+  using enum servers::PostgresProcess;
+  const std::vector<std::pair<std::string, servers::PostgresProcess>> titles = {
       {"postgres: walsender app 10.0.0.1(5) streaming 0/3000148", kWalSender},
       {"postgres: 15/main: walsender app [local] sending backup \"nightly\"", kWalSender},
       {"postgres: walsender app shop 10.0.0.1(5) START_REPLICATION", kUndecided},
@@ -74,7 +74,8 @@ TEST_F(PostgresFindings, OnlyPhysicalWalSendersAndArchiversTakeWal) {
       {"postgres: archiver shop 127.0.0.1(5) idle", kOther},
       {"postgres: app streaming 127.0.0.1(5) idle", kOther},
       {"postgres: walreceiver streaming 0/3000148", kOther}};
-  for (const auto& [title, kind] : titles) EXPECT_EQ(ClassifyPostgresTitle(title), kind) << title;
+  for (const auto& [title, kind] : titles)
+    EXPECT_EQ(servers::ClassifyPostgresTitle(title), kind) << title;
 }
 
 TEST_F(PostgresFindings, ASlotIsANoteAndThenAProblemAsItHoldsMoreWal) {
@@ -109,15 +110,15 @@ TEST_F(PostgresFindings, IgnoresFilesThatAreNoSlots) {
 
 TEST_F(PostgresFindings, AnArchiverHasAProblemIfItFailedOrAFileIsOverdue) {
   Write("pg_wal/archive_status/000000010000000000000001.done", "");
-  EXPECT_FALSE(ArchiverHasProblem(PostgresProcess::kFailedArchiver));
+  EXPECT_FALSE(ArchiverHasProblem(servers::PostgresProcess::kFailedArchiver));
   const std::string ready = "pg_wal/archive_status/000000010000000000000002.ready";
   Write(ready, "");
-  EXPECT_TRUE(ArchiverHasProblem(PostgresProcess::kFailedArchiver));
-  EXPECT_FALSE(ArchiverHasProblem(PostgresProcess::kArchiver));
+  EXPECT_TRUE(ArchiverHasProblem(servers::PostgresProcess::kFailedArchiver));
+  EXPECT_FALSE(ArchiverHasProblem(servers::PostgresProcess::kArchiver));
   std::filesystem::last_write_time(
       data_ + "/" + ready, std::filesystem::file_time_type::clock::now() - std::chrono::hours(1));
-  EXPECT_TRUE(ArchiverHasProblem(PostgresProcess::kArchiver));
-  EXPECT_FALSE(ArchiverHasProblem(PostgresProcess::kOther));
+  EXPECT_TRUE(ArchiverHasProblem(servers::PostgresProcess::kArchiver));
+  EXPECT_FALSE(ArchiverHasProblem(servers::PostgresProcess::kOther));
 }
 
 TEST_F(PostgresFindings, ACandidatesReportCarriesThemWithinItsSize) {
@@ -125,23 +126,25 @@ TEST_F(PostgresFindings, ACandidatesReportCarriesThemWithinItsSize) {
   const std::string text(1'000, 'x');
   host.findings = {.problems = std::vector<process::Problem>(3, {text, text, text}),
                    .notes = {{"what", "why", "next"}}};
-  const std::string state = control::EncodeCandidate(host);
+  const std::string state = servers::EncodeCandidate(host);
   EXPECT_LE(state.size(), proto::kMaxCallerStateBytes);
   proto::Caller caller;
-  caller.kind = control::kCandidateCaller;
+  caller.kind = servers::kCandidateCaller;
   caller.state = state;
-  const servers::ServerFindings findings = control::DecodeCandidate(caller).value().findings;
+  const servers::ServerFindings findings = servers::DecodeCandidate(caller).value().findings;
   EXPECT_EQ(findings.problems.size(), 3U);
   EXPECT_EQ(findings.notes.at(0).next, "next");
 }
 
 TEST_F(PostgresFindings, TheSuperusersNameStaysTextInAPrintedCommand) {
-  EXPECT_EQ(ConnectAsSuperuser(Postgres(), data_, 7), Postgres().connect(7));
+  EXPECT_EQ(servers::ConnectAsSuperuser(servers::Postgres(), data_, 7),
+            servers::Postgres().connect(7));
   Write("superuser", "a b@$(c)");
-  EXPECT_EQ(ConnectAsSuperuser(Postgres(), data_, 7),
+  EXPECT_EQ(servers::ConnectAsSuperuser(servers::Postgres(), data_, 7),
             "psql postgresql://a%20b%40%24%28c%29@127.0.0.1:7/postgres");
-  EXPECT_THAT(HelloAsSuperuser(Postgres(), data_), testing::HasSubstr("a b@$(c)"));
-  EXPECT_EQ(HelloAsSuperuser(Redis(), data_), Redis().hello);
+  EXPECT_THAT(servers::HelloAsSuperuser(servers::Postgres(), data_),
+              testing::HasSubstr("a b@$(c)"));
+  EXPECT_EQ(servers::HelloAsSuperuser(servers::Redis(), data_), servers::Redis().hello);
 }
 
 }  // namespace

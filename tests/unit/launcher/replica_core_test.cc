@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 TEST(ReplicaLag, IsUnknownUntilASampleIsReplayed) {
-  LagMeter meter;
+  servers::LagMeter meter;
   meter.NoteReplayed({.offset = 100});
   meter.NotePrimary({.offset = 200}, seconds(1));
   meter.NoteReplayed({.offset = 199});
@@ -22,7 +22,7 @@ TEST(ReplicaLag, IsUnknownUntilASampleIsReplayed) {
 }
 
 TEST(ReplicaLag, AnIdlePrimaryNeedsNoWrites) {
-  LagMeter meter;
+  servers::LagMeter meter;
   for (int second = 1; second < 5; ++second) {
     meter.NotePrimary({.offset = 100}, seconds(second));
     meter.NoteReplayed({.offset = 100});
@@ -31,7 +31,7 @@ TEST(ReplicaLag, AnIdlePrimaryNeedsNoWrites) {
 }
 
 TEST(ReplicaLag, CountsFromTheNewestReplayedSample) {
-  LagMeter meter;
+  servers::LagMeter meter;
   for (uint64_t i = 1; i <= 5; ++i) meter.NotePrimary({.offset = 100 * i}, seconds(i));
   meter.NoteReplayed({.offset = 350});
   EXPECT_EQ(meter.fresh_at(), seconds(3));
@@ -42,7 +42,7 @@ TEST(ReplicaLag, CountsFromTheNewestReplayedSample) {
 }
 
 TEST(ReplicaLag, ComparesNoOffsetsOfDifferentHistories) {
-  LagMeter meter;
+  servers::LagMeter meter;
   meter.NotePrimary({"old", 500}, seconds(1));
   meter.NotePrimary({"new", 10}, seconds(2));
   meter.NoteReplayed({"old", 500});
@@ -52,8 +52,8 @@ TEST(ReplicaLag, ComparesNoOffsetsOfDifferentHistories) {
 }
 
 TEST(ReplicaLag, IsNeverUnderstatedAfterALongStall) {
-  LagMeter meter;
-  constexpr uint64_t kLast = 2 * LagMeter::kMaxSamples;
+  servers::LagMeter meter;
+  constexpr uint64_t kLast = 2 * servers::LagMeter::kMaxSamples;
   for (uint64_t i = 1; i <= kLast; ++i) meter.NotePrimary({.offset = i}, seconds(i));
   meter.NoteReplayed({.offset = kLast - 1});
   EXPECT_LT(meter.fresh_at(), seconds(kLast - 1));
@@ -63,20 +63,21 @@ TEST(ReplicaLag, IsNeverUnderstatedAfterALongStall) {
 
 class ReplicaDecisions : public testing::Test {
  protected:
-  using Action = ReplicaCore::Action;
+  using Action = servers::ReplicaCore::Action;
 
   // Also executes the action.
   Action Step() {
     const Action action = core_.Step(seen_, now_);
     if (action == Action::kStart) {
-      seen_.starting = RunObservation{.generation = seen_.generation, .reaches_primary = true};
+      seen_.starting =
+          servers::RunObservation{.generation = seen_.generation, .reaches_primary = true};
     }
     if (action == Action::kAdopt) seen_.current = std::exchange(seen_.starting, std::nullopt);
     if (action == Action::kDiscardCurrent) seen_.current.reset();
     if (action == Action::kDiscardStarting) seen_.starting.reset();
     return action;
   }
-  void Respond(RunObservation& run, ReplicaTime lag = {}) const {
+  void Respond(servers::RunObservation& run, servers::ReplicaTime lag = {}) const {
     run.ready_at = now_;
     run.fresh_at = now_ - lag;
   }
@@ -86,7 +87,7 @@ class ReplicaDecisions : public testing::Test {
     ASSERT_EQ(Step(), Action::kAdopt);
     ASSERT_TRUE(core_.is_routed());
   }
-  bool IsRoutedAt(ReplicaTime lag) {
+  bool IsRoutedAt(servers::ReplicaTime lag) {
     Respond(*seen_.current, lag);
     EXPECT_EQ(Step(), Action::kNone);
     return core_.is_routed();
@@ -97,9 +98,10 @@ class ReplicaDecisions : public testing::Test {
     return waited;
   }
 
-  ReplicaCore core_;
-  ReplicaTime now_ = seconds(1'000);
-  ReplicaObservation seen_{.generation = 1, .primary_serves = true, .max_lag = seconds(30)};
+  servers::ReplicaCore core_;
+  servers::ReplicaTime now_ = seconds(1'000);
+  servers::ReplicaObservation seen_{
+      .generation = 1, .primary_serves = true, .max_lag = seconds(30)};
 };
 
 TEST_F(ReplicaDecisions, StartsOnlyAfterItsPrimaryAndServesOnlyOnceCaughtUp) {
@@ -126,7 +128,7 @@ TEST_F(ReplicaDecisions, LeavesAboveTheLimitAndReturnsAtHalfOfIt) {
 
 TEST_F(ReplicaDecisions, LeavesWhenItIsSilentOrNotReady) {
   StartAndAdopt();
-  now_ += ReplicaCore::kSilenceTimeout;
+  now_ += servers::ReplicaCore::kSilenceTimeout;
   EXPECT_EQ(Step(), Action::kNone);
   EXPECT_FALSE(core_.is_routed());
   EXPECT_TRUE(IsRoutedAt({}));
@@ -142,28 +144,30 @@ TEST_F(ReplicaDecisions, OutlivesItsPrimaryButNotAStallOfItsOwn) {
   now_ += std::chrono::hours(1);
   EXPECT_FALSE(IsRoutedAt(std::chrono::hours(1)));
   seen_.primary_serves = seen_.current->reaches_primary = true;
-  now_ += ReplicaCore::kCatchUpTimeout - seconds(1);
+  now_ += servers::ReplicaCore::kCatchUpTimeout - seconds(1);
   EXPECT_EQ(Step(), Action::kNone);
   now_ += seconds(1);
   EXPECT_EQ(Step(), Action::kDiscardCurrent);
-  EXPECT_EQ(core_.last_defect(), RunDefect::kStuck);
+  EXPECT_EQ(core_.last_defect(), servers::RunDefect::kStuck);
   EXPECT_EQ(Step(), Action::kStart);
 }
 
 TEST_F(ReplicaDecisions, ASevereDefectEndsItsReadsAtOnce) {
-  for (const RunDefect defect : {RunDefect::kBacktracked, RunDefect::kPromoted, RunDefect::kExited,
-                                 RunDefect::kBaseLost, RunDefect::kAccessChanged}) {
+  for (const servers::RunDefect defect :
+       {servers::RunDefect::kBacktracked, servers::RunDefect::kPromoted,
+        servers::RunDefect::kExited, servers::RunDefect::kBaseLost,
+        servers::RunDefect::kAccessChanged}) {
     StartAndAdopt();
     seen_.current->defect = defect;
     EXPECT_EQ(Step(), Action::kDiscardCurrent);
     EXPECT_FALSE(core_.is_routed());
-    now_ += ReplicaCore::kMaxBackoff;
+    now_ += servers::ReplicaCore::kMaxBackoff;
   }
 }
 
 TEST_F(ReplicaDecisions, NoRunSurvivesItsGeneration) {
   StartAndAdopt();
-  seen_.current->defect = RunDefect::kSettingsChanged;
+  seen_.current->defect = servers::RunDefect::kSettingsChanged;
   ASSERT_EQ(Step(), Action::kStart);
   Respond(*seen_.starting);
   seen_.generation = 2;
@@ -175,16 +179,16 @@ TEST_F(ReplicaDecisions, NoRunSurvivesItsGeneration) {
 
 TEST_F(ReplicaDecisions, AnOutdatedRunServesUntilItsSuccessorOpensOrFails) {
   StartAndAdopt();
-  seen_.current->defect = RunDefect::kSettingsChanged;
+  seen_.current->defect = servers::RunDefect::kSettingsChanged;
   ASSERT_EQ(Step(), Action::kStart);
   now_ += std::chrono::minutes(5);
   EXPECT_TRUE(IsRoutedAt({}));
   Respond(*seen_.starting);
   EXPECT_EQ(Step(), Action::kAdopt);
 
-  seen_.current->defect = RunDefect::kSettingsChanged;
+  seen_.current->defect = servers::RunDefect::kSettingsChanged;
   ASSERT_EQ(Step(), Action::kStart);
-  seen_.starting->defect = RunDefect::kExited;
+  seen_.starting->defect = servers::RunDefect::kExited;
   EXPECT_EQ(Step(), Action::kDiscardStarting);
   EXPECT_EQ(Step(), Action::kDiscardCurrent) << "its access rules are no longer the primary's";
 }
@@ -192,24 +196,24 @@ TEST_F(ReplicaDecisions, AnOutdatedRunServesUntilItsSuccessorOpensOrFails) {
 TEST_F(ReplicaDecisions, FailuresBackOffUntilARunIsStableOrACommandRestartsThePrimary) {
   for (const int64_t expected : {0, 250, 500, 1'000, 2'000, 4'000, 8'000, 10'000, 10'000}) {
     ASSERT_EQ(MillisUntilStart(), expected);
-    seen_.starting->defect = RunDefect::kExited;
+    seen_.starting->defect = servers::RunDefect::kExited;
     ASSERT_EQ(Step(), Action::kDiscardStarting);
   }
   ++seen_.generation;
   StartAndAdopt();
-  seen_.current->defect = RunDefect::kExited;
+  seen_.current->defect = servers::RunDefect::kExited;
   ASSERT_EQ(Step(), Action::kDiscardCurrent);
-  now_ += ReplicaCore::kFirstBackoff;
+  now_ += servers::ReplicaCore::kFirstBackoff;
   StartAndAdopt();
   EXPECT_EQ(core_.failures(), 1);
-  now_ += ReplicaCore::kStableAfter;
+  now_ += servers::ReplicaCore::kStableAfter;
   EXPECT_TRUE(IsRoutedAt({}));
   EXPECT_EQ(core_.failures(), 0);
 }
 
 TEST_F(ReplicaDecisions, GivesUpARunThatNeverOpens) {
   ASSERT_EQ(Step(), Action::kStart);
-  now_ += ReplicaCore::kStartTimeout;
+  now_ += servers::ReplicaCore::kStartTimeout;
   EXPECT_EQ(Step(), Action::kDiscardStarting);
 }
 

@@ -5,10 +5,10 @@
 #include <array>
 
 #include "absl/strings/str_cat.h"
-#include "control/servers/clone_policy.h"
-#include "control/servers/manager_report.h"
 #include "servers/listeners.h"
 #include "servers/replicas/replica_placement.h"
+#include "servers/reports/manager_report.h"
+#include "servers/settings/clone_policy.h"
 
 namespace hexad::control {
 namespace {
@@ -16,12 +16,12 @@ namespace {
 using servers::ServerReport;
 
 TEST(ClonePolicy, ARegisterOnlySelectsFromIt) {
-  const ClonePolicy policy{{{"shop", "postgres"}, {"cache", "redis"}}};
+  const servers::ClonePolicy policy{{{"shop", "postgres"}, {"cache", "redis"}}};
   const ServerSpec clone{.engine = "postgres", .port = 7700, .origin = "shop", .clone_id = 5};
-  EXPECT_TRUE(CheckPermitted(policy, "pr-17", clone).ok());
-  EXPECT_FALSE(CheckPermitted({}, "pr-17", clone).ok());
+  EXPECT_TRUE(servers::CheckPermitted(policy, "pr-17", clone).ok());
+  EXPECT_FALSE(servers::CheckPermitted({}, "pr-17", clone).ok());
   for (const char* volume : {"shop", "", "../etc", "a b", "-x", "a*"})
-    EXPECT_FALSE(CheckPermitted(policy, volume, clone).ok()) << volume;
+    EXPECT_FALSE(servers::CheckPermitted(policy, volume, clone).ok()) << volume;
   std::vector<ServerSpec> wrong(7, clone);
   wrong[0].engine = "redis";
   wrong[1].engine = "/bin/sh";
@@ -31,21 +31,23 @@ TEST(ClonePolicy, ARegisterOnlySelectsFromIt) {
   wrong[5].endpoint.replica_port = 8000;
   wrong[6].clone_id = 0;
   for (const ServerSpec& spec : wrong)
-    EXPECT_FALSE(CheckPermitted(policy, "pr-17", spec).ok()) << &spec - wrong.data();
+    EXPECT_FALSE(servers::CheckPermitted(policy, "pr-17", spec).ok()) << &spec - wrong.data();
 }
 
 TEST(ManagerReport, ListsTheMostClonesAndIgnoresACutEntry) {
-  proto::Caller manager{.kind = kManagerCaller, .name = "h1"};
-  for (size_t i = 1; i < kMaxServedClones; ++i)
-    manager.state += EncodeCloneEntry(absl::StrCat("pr-", i), CloneState::kPaused, 10'000'000 + i);
-  manager.state += EncodeCloneEntry("last", CloneState::kNotPermitted, 12);
+  proto::Caller manager{.kind = servers::kManagerCaller, .name = "h1"};
+  for (size_t i = 1; i < servers::kMaxServedClones; ++i)
+    manager.state += servers::EncodeCloneEntry(absl::StrCat("pr-", i), servers::CloneState::kPaused,
+                                               10'000'000 + i);
+  manager.state += servers::EncodeCloneEntry("last", servers::CloneState::kNotPermitted, 12);
   ASSERT_LE(manager.state.size(), proto::kMaxCallerStateBytes);
-  EXPECT_TRUE(servers::IsPausedEverywhere(CandidatesOf({manager}, "pr-7"), 10'000'007));
-  EXPECT_FALSE(servers::IsPausedEverywhere(CandidatesOf({manager}, "pr-7"), 10'000'008));
-  EXPECT_THAT(CandidatesOf({manager}, "last").at(0).failure.why, testing::HasSubstr("bundle"));
+  EXPECT_TRUE(servers::IsPausedEverywhere(servers::CandidatesOf({manager}, "pr-7"), 10'000'007));
+  EXPECT_FALSE(servers::IsPausedEverywhere(servers::CandidatesOf({manager}, "pr-7"), 10'000'008));
+  EXPECT_THAT(servers::CandidatesOf({manager}, "last").at(0).failure.why,
+              testing::HasSubstr("bundle"));
   while (!manager.state.empty()) {
     manager.state.pop_back();
-    ASSERT_FALSE(StandInOf(manager, "last").has_value());
+    ASSERT_FALSE(servers::StandInOf(manager, "last").has_value());
   }
 }
 

@@ -20,9 +20,9 @@
 
 namespace hexad::servers {
 
-class MemoryServers final : public launcher::ServerControl {
+class MemoryServers final : public ServerControl {
  public:
-  using SavedServer = launcher::SavedServer;
+  using SavedServer = SavedServer;
   // On one machine, a supervisor mounts the volume when it is free. On hosts, mounts stand by.
   enum class Layout : uint8_t { kOneMachine, kHosts };
 
@@ -159,7 +159,7 @@ class MemoryServers final : public launcher::ServerControl {
     }
   }
 
-  launcher::CommandContext context() {
+  CommandContext context() {
     return {*this, [this](const std::string& line) { said.push_back(line); },
             [this] { return is_interrupted; }, [this] { return now; },
             [this](Duration length) { Run(length); }};
@@ -192,20 +192,20 @@ class MemoryServers final : public launcher::ServerControl {
     if (saved.spec.generation == 0) return absl::NotFoundError("it has no server");
     return saved;
   }
-  absl::StatusOr<launcher::ServerPlan> Plan(const launcher::ServerRequest& request) override {
+  absl::StatusOr<ServerPlan> Plan(const ServerRequest& request) override {
     ASSIGN_OR_RETURN(control::ServerSpec spec, SpecToStart(saved.spec, request));
     spec.port = request.port.value_or(7432);
     if (!request.options.set.empty()) spec.options = request.options.set;
-    return launcher::ServerPlan{saved, {saved.volume, spec}, IsBackingOff(View())};
+    return ServerPlan{saved, {saved.volume, spec}, IsBackingOff(View())};
   }
-  absl::StatusOr<bool> TryOptions(const launcher::ServerRequest& /*request*/, bool restarts,
-                                  launcher::ServerPlan& plan) override {
+  absl::StatusOr<bool> TryOptions(const ServerRequest& /*request*/, bool restarts,
+                                  ServerPlan& plan) override {
     control::ServerSpec& next = plan.next.spec;
     if (next.options == plan.current.spec.options) return true;
     if (!ServesSpec(View())) return false;
     if (next.options.front() == kInvalid) return absl::FailedPreconditionError("invalid option");
     if (restarts || next.options.front() != kReloadable) return false;
-    launcher::SkipRestartIfPossible(control::ServerSpec(next), next);
+    SkipRestartIfPossible(control::ServerSpec(next), next);
     RETURN_IF_ERROR(Apply(plan.next, /*is_changed=*/true));
     writer()->mount->options = next.options;
     plan.current = plan.next;
@@ -218,8 +218,8 @@ class MemoryServers final : public launcher::ServerControl {
     while (saved.spec.stopped && writer() != nullptr) Run(kTick);
     return absl::OkStatus();
   }
-  absl::StatusOr<launcher::ObservedServer> Observe(const SavedServer& /*server*/) override {
-    return launcher::ObservedServer{View(), writer() == nullptr ? "" : writer()->report.name};
+  absl::StatusOr<ObservedServer> Observe(const SavedServer& /*server*/) override {
+    return ObservedServer{View(), writer() == nullptr ? "" : writer()->report.name};
   }
   absl::Status Hold(SavedServer& server, absl::FunctionRef<bool(bool)> rewrite) override {
     server = saved;

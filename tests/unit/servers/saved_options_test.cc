@@ -12,7 +12,8 @@ namespace {
 using testing::ElementsAre;
 
 TEST(SavedOptionsTest, AReferenceIsNoValueOfTheOptionBeforeIt) {
-  const auto options = ParseSavedOptions(Redis(), {"--hz", "20", "@secret:ab:user app", "--save"});
+  const auto options =
+      servers::ParseSavedOptions(servers::Redis(), {"--hz", "20", "@secret:ab:user app", "--save"});
   ASSERT_EQ(options.size(), 3);
   EXPECT_THAT(options[0].words, ElementsAre("--hz", "20"));
   EXPECT_EQ(options[1].name, "user app");
@@ -20,37 +21,40 @@ TEST(SavedOptionsTest, AReferenceIsNoValueOfTheOptionBeforeIt) {
 }
 
 TEST(SavedOptionsTest, AResetKeepsTheBranchsValuesAndAddsWhatItLacks) {
-  EXPECT_THAT(
-      OptionsAfterReset(Postgres(),
-                        {{"--work-mem=1MB", "--archive_mode=on", "@secret:ab:archive_command"}},
-                        {"-c", "work_mem=2MB", "--jit=off"}),
-      ElementsAre("--jit=off", "--work-mem=1MB"));
+  EXPECT_THAT(servers::OptionsAfterReset(
+                  servers::Postgres(),
+                  {{"--work-mem=1MB", "--archive_mode=on", "@secret:ab:archive_command"}},
+                  {"-c", "work_mem=2MB", "--jit=off"}),
+              ElementsAre("--jit=off", "--work-mem=1MB"));
 }
 
 TEST(SavedOptionsTest, AResetNeverAdmitsMoreClients) {
   const std::vector<std::string> parent = {"--bind", "*",  "--requirepass", "p", "--user",
                                            "guest",  "on", "nopass"};
-  EXPECT_THAT(OptionsAfterReset(Redis(), {{"@secret:ab:requirepass"}}, parent),
+  EXPECT_THAT(servers::OptionsAfterReset(servers::Redis(), {{"@secret:ab:requirepass"}}, parent),
               ElementsAre("@secret:ab:requirepass"));
-  EXPECT_THAT(OptionsAfterReset(Redis(), {.words = {}, .has_login_rules = true}, parent),
+  EXPECT_THAT(
+      servers::OptionsAfterReset(servers::Redis(), {.words = {}, .has_login_rules = true}, parent),
+      ElementsAre());
+  EXPECT_THAT(servers::OptionsAfterReset(servers::Mariadb(), {}, {"--skip-grant-tables"}),
               ElementsAre());
-  EXPECT_THAT(OptionsAfterReset(Mariadb(), {}, {"--skip-grant-tables"}), ElementsAre());
 }
 
 TEST(SavedOptionsTest, AnOpenBranchGetsItsParentsPassword) {
-  EXPECT_THAT(OptionsAfterReset(Redis(), {}, {"--requirepass", "p"}),
+  EXPECT_THAT(servers::OptionsAfterReset(servers::Redis(), {}, {"--requirepass", "p"}),
               ElementsAre("--requirepass", "p"));
 }
 
 TEST(ServerUrlTest, NamesHostsAndFilesAsTheEngineAllows) {
-  const RemoteServer local{{"127.0.0.1"}, 7, ""};
-  EXPECT_EQ(ServerUrl(Postgres(), local), "postgresql://postgres@127.0.0.1:7/postgres");
-  EXPECT_EQ(ServerUrl(*FindEngine("postgres"), local, "a/b"),
+  const servers::RemoteServer local{{"127.0.0.1"}, 7, ""};
+  EXPECT_EQ(servers::ServerUrl(servers::Postgres(), local),
+            "postgresql://postgres@127.0.0.1:7/postgres");
+  EXPECT_EQ(servers::ServerUrl(*servers::FindEngine("postgres"), local, "a/b"),
             "postgresql://a%2fb@127.0.0.1:7/postgres");
-  EXPECT_EQ(ServerUrl(Mysql(), local), "mysql://root@127.0.0.1:7/");
-  const RemoteServer remote{{"::1", "h2"}, 7, "a &b"};
-  EXPECT_EQ(ServerUrl(Redis(), remote), "rediss://[::1]:7");
-  EXPECT_EQ(ServerUrl(Postgres(), remote),
+  EXPECT_EQ(servers::ServerUrl(servers::Mysql(), local), "mysql://root@127.0.0.1:7/");
+  const servers::RemoteServer remote{{"::1", "h2"}, 7, "a &b"};
+  EXPECT_EQ(servers::ServerUrl(servers::Redis(), remote), "rediss://[::1]:7");
+  EXPECT_EQ(servers::ServerUrl(servers::Postgres(), remote),
             "postgresql://postgres@[::1]:7,h2:7/postgres?connect_timeout=2&sslmode=verify-full"
             "&sslrootcert=a%20%26b/ca.crt&passfile=a%20%26b/pgpass");
 }

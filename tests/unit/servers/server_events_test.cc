@@ -27,22 +27,22 @@ class ServerEvents : public testing::Test {
   void SetUp() override { ASSERT_EQ(Request(), absl::OkStatus()); }
 
   absl::Status Request(const std::vector<std::string>& options = {}, bool restart = false) {
-    return launcher::Serve(world_.context(), {.engine = "postgres",
-                                              .volume = "db",
-                                              .options = {.set = options},
-                                              .restart = restart})
+    return Serve(world_.context(), {.engine = "postgres",
+                                    .volume = "db",
+                                    .options = {.set = options},
+                                    .restart = restart})
         .status();
   }
-  absl::StatusOr<launcher::BacktrackResult> Backtrack(const absl::Status& outcome = {}) {
-    return launcher::BacktrackWithServer(world_.context(), "db",
-                                         [&]() -> absl::StatusOr<v1::BacktrackAnswer> {
-                                           had_writer_ = world_.writer() != nullptr;
-                                           RETURN_IF_ERROR(outcome);
-                                           ++world_.epoch;
-                                           v1::BacktrackAnswer answer;
-                                           answer.set_newest_left(77);
-                                           return answer;
-                                         });
+  absl::StatusOr<BacktrackResult> Backtrack(const absl::Status& outcome = {}) {
+    return BacktrackWithServer(world_.context(), "db",
+                               [&]() -> absl::StatusOr<v1::BacktrackAnswer> {
+                                 had_writer_ = world_.writer() != nullptr;
+                                 RETURN_IF_ERROR(outcome);
+                                 ++world_.epoch;
+                                 v1::BacktrackAnswer answer;
+                                 answer.set_newest_left(77);
+                                 return answer;
+                               });
   }
 
   ServerState State() { return AssessServer(world_.View()).state; }
@@ -104,7 +104,7 @@ class HostServerEvents : public ServerEvents {
   HostServerEvents() : ServerEvents(Layout::kHosts, 3) {}
 
   absl::Status SwitchTo(const std::string& host) {
-    return launcher::SwitchOver(world_.context(), world_.saved, host).status();
+    return SwitchOver(world_.context(), world_.saved, host).status();
   }
 };
 
@@ -319,7 +319,7 @@ TEST_F(HostServerEvents, OptionsAreRolledBackOnlyIfNoHostStartsWithThem) {
 }
 
 TEST_F(HostServerEvents, ABacktrackFencesTheServerAndWaitsForItsSuccessor) {
-  const launcher::BacktrackResult result = Backtrack().value();
+  const BacktrackResult result = Backtrack().value();
   EXPECT_TRUE(had_writer_);
   EXPECT_EQ(world_.starts.size(), 2);
   EXPECT_EQ(State(), ServerState::kUp);
@@ -336,8 +336,8 @@ TEST_F(LocalServerEvents, ARepeatedRequestChangesNothing) {
 
 TEST_F(LocalServerEvents, AStoppedServerKeepsItsSettingsAndIsNoProblem) {
   ASSERT_EQ(Request({"good"}), absl::OkStatus());
-  EXPECT_TRUE(absl::IsNotFound(launcher::StopServer(world_.context(), "redis", "db")));
-  EXPECT_EQ(launcher::StopServer(world_.context(), "postgres", "db"), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(StopServer(world_.context(), "redis", "db")));
+  EXPECT_EQ(StopServer(world_.context(), "postgres", "db"), absl::OkStatus());
   RunSeconds(60);
   EXPECT_EQ(State(), ServerState::kDown);
   EXPECT_THAT(Problems(), IsEmpty());
@@ -390,7 +390,7 @@ TEST_F(LocalServerEvents, AFailedStartAfterABacktrackSaysHowToUndoIt) {
 }
 
 TEST_F(HostServerEvents, ABacktrackOutlastsTheLeasesOfReplicasEvenOfAStoppedServer) {
-  ASSERT_EQ(launcher::StopServer(world_.context(), "postgres", "db"), absl::OkStatus());
+  ASSERT_EQ(StopServer(world_.context(), "postgres", "db"), absl::OkStatus());
   world_.saved.spec.endpoint.replica_port = 7601;
   const Duration began = world_.now;
   EXPECT_FALSE(Backtrack().value().server.has_value());
