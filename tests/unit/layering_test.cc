@@ -117,9 +117,12 @@ std::vector<std::string> WrongIncludes(const std::string& path, const std::strin
 
 using TextByPath = std::map<std::string, std::string>;
 
-// The modules that include themselves through other modules. A module is x.h with x.cc.
-std::vector<std::string> ModulesInCycles(const TextByPath& files) {
-  const auto module_of = [](const std::string& path) { return path.substr(0, path.rfind('.')); };
+std::string WithoutExtension(const std::string& path) { return path.substr(0, path.rfind('.')); }
+std::string TopDirectoryOf(const std::string& path) { return path.substr(0, path.find('/')); }
+
+// The modules that include themselves through other modules. By default, a module is x.h with x.cc.
+std::vector<std::string> ModulesInCycles(
+    const TextByPath& files, std::string (*module_of)(const std::string&) = WithoutExtension) {
   std::map<std::string, std::set<std::string>> reachable;
   for (const auto& [path, text] : files) {
     for (const std::string& include : IncludesOf(text, '"')) {
@@ -232,6 +235,13 @@ TEST(LayeringCheckers, CatchAPlantedModuleCycle) {
   EXPECT_THAT(ModulesInCycles(files), ElementsAre("a", "b", "c"));
 }
 
+TEST(LayeringCheckers, CatchAPlantedDirectoryCycle) {
+  const TextByPath files = {{"a/x.cc", "#include \"b/core/y.h\"\n"},
+                            {"b/z.cc", "#include \"a/w.h\"\n"}};
+  EXPECT_THAT(ModulesInCycles(files), IsEmpty());
+  EXPECT_THAT(ModulesInCycles(files, TopDirectoryOf), ElementsAre("a", "b"));
+}
+
 TEST(LayeringCheckers, CatchAPlantedLocalProcess) {
   EXPECT_EQ(LocalOnlyWord("if (volume.writer_pid == 0) return;"), "writer_pid");
   EXPECT_EQ(LocalOnlyWord("class ClusterDir;"), "ClusterDir");
@@ -294,6 +304,13 @@ TEST(Layering, TheLauncherHasNoIncludeCycle) {
   for (const std::string& path : Sources({"launcher"})) files[path] = ReadFile(path);
   ASSERT_GT(files.size(), 40u);
   EXPECT_THAT(ModulesInCycles(files), IsEmpty());
+}
+
+TEST(Layering, TopLevelDirectoriesHaveNoIncludeCycle) {
+  TextByPath files;
+  for (const std::string& path : Sources(kFolders)) files[path] = ReadFile(path);
+  ASSERT_GT(files.size(), 60u);
+  EXPECT_THAT(ModulesInCycles(files, TopDirectoryOf), IsEmpty());
 }
 
 TEST(Layering, ControlKnowsNoLocalProcess) {
