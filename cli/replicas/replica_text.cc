@@ -25,9 +25,9 @@ nlohmann::ordered_json NullIfUnset(const std::optional<T>& value) {
 }
 
 Colour ReplicaColour(const control::ReplicaStatus& replica) {
-  if (replica.state == "streaming") return Colour::kGood;
+  if (replica.state == control::ReplicaState::kStreaming) return Colour::kGood;
   if (replica.problem.what.empty()) return Colour::kNone;
-  return replica.state == "down" ? Colour::kBad : Colour::kWarning;
+  return replica.state == control::ReplicaState::kDown ? Colour::kBad : Colour::kWarning;
 }
 
 std::string EndpointSummary(const control::VolumePicture& volume) {
@@ -57,11 +57,11 @@ std::string ReplicaSummary(const control::VolumePicture& volume) {
   std::optional<uint64_t> lag_us;
   std::vector<std::string> others;
   for (const control::ReplicaStatus& replica : volume.replicas) {
-    if (replica.state == "streaming") {
+    if (replica.state == control::ReplicaState::kStreaming) {
       ++serving;
       lag_us = std::max(lag_us, replica.lag_us);
-    } else if (replica.state != "paused" && others.size() < kMaxNamed) {
-      others.push_back(absl::StrCat(replica.name, " is ", replica.state));
+    } else if (replica.state != control::ReplicaState::kPaused && others.size() < kMaxNamed) {
+      others.push_back(absl::StrCat(replica.name, " is ", NameOf(replica.state)));
     }
   }
   if (serving == 0 && others.empty()) return "";
@@ -85,7 +85,7 @@ void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostre
   for (const control::ReplicaStatus& replica : volume.replicas) {
     table.AddRow({replica.name,
                   replica.az.empty() ? "-" : replica.az,
-                  {replica.state, ReplicaColour(replica)},
+                  {NameOf(replica.state), ReplicaColour(replica)},
                   replica.lag_us ? Micros(*replica.lag_us) : "-",
                   replica.base_age_ms ? Roughly(*replica.base_age_ms) + " ago" : "-",
                   replica.local_bytes ? Bytes(*replica.local_bytes) : "-"});
@@ -102,7 +102,7 @@ nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {
     }
     replicas.push_back({{"name", replica.name},
                         {"az", NullIfUnset(replica.az)},
-                        {"state", replica.state},
+                        {"state", NameOf(replica.state)},
                         {"address", NullIfUnset(replica.address)},
                         {"pid", NullIfUnset(replica.pid)},
                         {"lag_us", NullIfUnset(replica.lag_us)},

@@ -1,6 +1,8 @@
 // The status of a read replica of a database server or of the SQL endpoint.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,10 +11,17 @@
 
 namespace hexad::control {
 
+enum class ReplicaState : uint8_t { kDown, kStarting, kLagging, kStreaming, kPaused };
+
+inline const char* NameOf(ReplicaState state) {
+  constexpr std::array kNames = {"down", "starting", "lagging", "streaming", "paused"};
+  return kNames.at(static_cast<size_t>(state));
+}
+
 struct ReplicaStatus {
   std::string name = {};  // as `logs` and `kill` take it
   std::string az = {};
-  std::string state = "down";  // streaming, lagging, starting, paused, down
+  ReplicaState state = ReplicaState::kDown;
   std::string address = {};
   int pid = 0;
   std::optional<uint64_t> lag_us = {};

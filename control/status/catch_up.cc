@@ -128,19 +128,17 @@ std::vector<std::string> ServerObstacles(const ClusterStatus& cluster,
   std::vector<std::string> obstacles;
   for (const VolumePicture& volume : cluster.volumes) {
     const ServerStatus& status = volume.server_status;
-    const bool has_unfit =
-        std::ranges::count(status.supervisors, "unfit", &SupervisorPicture::phase) > 0;
+    const bool has_unfit = std::ranges::any_of(status.supervisors, &SupervisorPicture::is_unfit);
     const bool is_paused = status.state == ServerState::kPaused;
     if (status.stopped || (is_paused && !has_unfit)) continue;
     const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
     if (status.state != ServerState::kUp && !is_paused)
       obstacles.push_back(absl::StrCat(title, " is ", NameOf(status.state)));
-    const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
     bool has_candidate = false;
     for (const SupervisorPicture& one : status.supervisors) {
       if (one.active) continue;
       has_candidate = true;
-      if (one.phase == "standby" || (may_pause && one.phase == "idle")) continue;
+      if (one.stands_by) continue;
       obstacles.push_back(
           absl::StrCat(one.candidate, " does not stand by for ", title, " (", one.phase, ")"));
     }

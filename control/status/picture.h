@@ -191,6 +191,8 @@ struct SupervisorPicture {
   int pid = 0;
   bool active = false;
   std::string phase = {};  // of a candidate on a host, which has no pid
+  bool stands_by = false;  // such a candidate can take over
+  bool is_unfit = false;   // it would, but its host cannot run the server
 };
 
 struct EndpointStatus {

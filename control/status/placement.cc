@@ -24,10 +24,8 @@ std::string ZoneOf(const std::string& name, const ClusterStatus& cluster) {
 std::vector<Standby> StandbysOfServer(const ServerStatus& status, const ClusterStatus& cluster) {
   std::vector<Standby> standbys;
   if (cluster.on_hosts) {
-    const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
     for (const SupervisorPicture& one : status.supervisors) {
-      standbys.push_back({one.candidate, ZoneOf(one.candidate, cluster),
-                          one.phase == "standby" || (may_pause && one.phase == "idle")});
+      standbys.push_back({one.candidate, ZoneOf(one.candidate, cluster), one.stands_by});
     }
     return standbys;
   }

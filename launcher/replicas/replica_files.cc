@@ -23,7 +23,7 @@ void QuotedIdentity(process::JsonValue json, ProcessIdentity& identity) {
 void ReplicaReportFields(process::JsonValue json, servers::ReplicaReport& report) {
   json.Field("supervisor", report.supervisor);
   json.Field("written_at_ms", report.written_at_ms);
-  json.Field("state", report.state);
+  json.Field("state", report.state, process::NamesUpTo(control::ReplicaState::kPaused));
   json.Field("restarts", report.restarts);
   ProblemFields(json, report.problem);
   json.Field("failed_at_ms", report.failed_at_ms);
@@ -74,7 +74,7 @@ void AddReplicaStatus(const ClusterDir& dir, control::VolumePicture& volume) {
   for (ReplicaId id{volume.name, 1}; id.index <= server->spec.endpoint.replicas; ++id.index) {
     volume.replicas.push_back(
         volume.server_status.state == control::ServerState::kPaused
-            ? control::ReplicaStatus{.name = id.name(), .state = "paused"}
+            ? control::ReplicaStatus{.name = id.name(), .state = control::ReplicaState::kPaused}
             : servers::StatusOfReplica(id.name(), LoadReplicaReport(dir, id)));
   }
 }

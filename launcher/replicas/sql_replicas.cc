@@ -59,12 +59,13 @@ control::ReplicaStatus SqlReplicaStatus(const ClusterDir& dir, const ComputeReco
   status.pid = process->pid;
   if (report) status.lag_us = report->lag_us;
   if (state == ProcessState::kPaused) {
-    status.state = "paused";
+    status.state = control::ReplicaState::kPaused;
     status.problem = {id + " is paused", "", process::Command({"resume", id})};
   } else if (report && report->serving) {
-    status.state = "streaming";
+    status.state = control::ReplicaState::kStreaming;
   } else {
-    status.state = status.lag_us ? "lagging" : "starting";
+    status.state =
+        status.lag_us ? control::ReplicaState::kLagging : control::ReplicaState::kStarting;
     status.problem = {id + " serves no reads",
                       report ? "it has not caught up with the volume" : "it does not respond",
                       process::Command({"logs", id})};
@@ -170,8 +171,8 @@ void AddSqlReplicaStatus(const ClusterDir& dir, process::Millis timeout,
     volume.replicas.push_back(SqlReplicaStatus(dir, record.replicas[i], reports[i]));
   }
   volume.reader_address = record.reader_sql;
-  const auto streaming =
-      std::ranges::find(volume.replicas, std::string("streaming"), &control::ReplicaStatus::state);
+  const auto streaming = std::ranges::find(volume.replicas, control::ReplicaState::kStreaming,
+                                           &control::ReplicaStatus::state);
   if (streaming != volume.replicas.end()) streaming->problem = ReaderAddressProblem(dir);
 }
 

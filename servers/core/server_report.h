@@ -53,7 +53,7 @@ struct CandidateReplica {
   bool is_used = false;                // it had a client in the last seconds
   bool has_failed = false;             // just now, and waiting will not help
 
-  bool serves() const { return status.state == "streaming"; }
+  bool serves() const { return status.state == control::ReplicaState::kStreaming; }
 };
 
 // What another host must have to start the server that runs now.

@@ -31,7 +31,7 @@ HostReplica::HostReplica(CandidateOptions options, endpoint::Forwarder& forwarde
                const std::string& line) { log(absl::StrCat("replica ", name, ": ", line)); }),
       max_lag_ms_(spec_.endpoint.max_lag_ms),
       lease_(target_.generation),
-      report_{target_.index, target_.epoch, {.state = "starting"}},
+      report_{target_.index, target_.epoch, {.state = control::ReplicaState::kStarting}},
       gate_(forwarder, {.is_postgres = spec_.engine == "postgres",
                         .wait_timeout = Duration::Seconds(3),
                         .may_pass = [this] { return HoldsLease(); }}),
@@ -53,7 +53,7 @@ bool HostReplica::HoldsLease() const {
 CandidateReplica HostReplica::Report() const {
   const absl::MutexLock lock(&mutex_);
   if (!is_stopping_) return report_;
-  return {target_.index, target_.epoch, {.state = "starting"}};
+  return {target_.index, target_.epoch, {.state = control::ReplicaState::kStarting}};
 }
 
 bool HostReplica::has_stopped() const {
@@ -132,7 +132,8 @@ void HostReplica::Withdraw(bool is_planned) {
   gate_.StopListening(endpoint::Route::kWriter);
   {
     const absl::MutexLock lock(&mutex_);
-    if (report_.serves()) report_.status.state = "starting";  // so that the pools drain
+    if (report_.serves())
+      report_.status.state = control::ReplicaState::kStarting;  // so that the pools drain
   }
   const process::Millis deadline = MonotonicMillis() + DrainTimeout(spec_.endpoint.pool);
   while (is_planned && gate_.state().clients > 0 && MonotonicMillis() < deadline)
@@ -152,7 +153,7 @@ void HostReplica::Publish(const ReplicaReport& report, const absl::Status& admit
   bool has_failed = !report.is_routed() && report.failed_at_ms != 0 &&
                     now - process::Millis(report.failed_at_ms) < kReplicaNewsShownFor;
   if (report.is_routed() && !admitted.ok()) {
-    status.state = "down";
+    status.state = control::ReplicaState::kDown;
     status.problem = {"replica " + status.name + " takes no clients",
                       std::string(admitted.message()), logs};
     has_failed = !absl::IsUnavailable(admitted);

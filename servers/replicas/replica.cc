@@ -117,8 +117,11 @@ ReplicaReport Replica::Report() const {
     run->Describe(report);
     report.generation = run->observation().generation;
   }
-  report.state = run != nullptr || failure_.what.empty() ? "starting" : "down";
-  if (current_ != nullptr) report.state = core_.is_routed() ? "streaming" : "lagging";
+  report.state = run != nullptr || failure_.what.empty() ? control::ReplicaState::kStarting
+                                                         : control::ReplicaState::kDown;
+  if (current_ != nullptr)
+    report.state =
+        core_.is_routed() ? control::ReplicaState::kStreaming : control::ReplicaState::kLagging;
   report.restarts = runs_ == 0 ? 0 : runs_ - 1;
   report.problem = CurrentProblem();
   report.written_at_ms = MonotonicMillis().count();

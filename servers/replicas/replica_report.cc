@@ -30,7 +30,7 @@ control::ReplicaStatus StatusOfReplica(const std::string& name,
   }
   status.problem = report->problem;
   if (!report->is_alive()) {
-    if (report->state == "starting") status.state = report->state;
+    if (report->state == control::ReplicaState::kStarting) status.state = report->state;
     if (report->is_routed())
       status.problem = {what, "it has exited", process::Command({"logs", status.name})};
     return status;

@@ -21,7 +21,7 @@ inline std::string ReplicaName(const std::string& volume, int index) {
 struct ReplicaReport {
   pid_t supervisor = 0;
   int64_t written_at_ms = 0;
-  std::string state = {};  // as in control::ReplicaStatus
+  control::ReplicaState state = control::ReplicaState::kDown;
   uint64_t restarts = 0;
   process::Problem problem = {};
   int64_t failed_at_ms = 0;  // when it last became clear that waiting will not solve the problem
@@ -34,7 +34,7 @@ struct ReplicaReport {
   std::optional<uint64_t> local_bytes = {};
   uint64_t base_moves = 0;
 
-  bool is_routed() const { return state == "streaming"; }
+  bool is_routed() const { return state == control::ReplicaState::kStreaming; }
   bool is_alive() const { return process::StateOf(process) != process::ProcessState::kDown; }
 };
 

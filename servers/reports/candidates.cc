@@ -50,7 +50,7 @@ void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) 
   json.Field("index", replica.index, process::Unsigned(control::kMaxReplicas));
   json.RequireValid(replica.index > 0);
   json.Field("epoch", replica.epoch, process::Unsigned());
-  json.Field("state", replica.status.state, CandidateText);
+  json.Field("state", replica.status.state, process::NamesUpTo(control::ReplicaState::kPaused));
   json.Optional("lag_us", replica.status.lag_us, process::Unsigned());
   json.Optional("base_age_ms", replica.status.base_age_ms, process::Unsigned());
   json.Optional("local_bytes", replica.status.local_bytes, process::Unsigned());
@@ -108,8 +108,7 @@ std::string EncodeCandidateWithin(ServerReport candidate, size_t text_bytes) {
   }
   if (candidate.replica) {
     control::ReplicaStatus& status = candidate.replica->status;
-    texts.insert(texts.end(),
-                 {&status.state, &status.problem.what, &status.problem.why, &status.problem.next});
+    texts.insert(texts.end(), {&status.problem.what, &status.problem.why, &status.problem.next});
   }
   if (candidate.options) {
     process::Problem& refusal = candidate.options->refusal;

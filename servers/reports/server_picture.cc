@@ -35,7 +35,8 @@ void AddReplicasOnHosts(const control::ServerSpec& spec,
     volume.reader_address = candidates.front().Address(spec.endpoint.reader_port);
   for (int index = 1; index <= spec.endpoint.replicas; ++index) {
     const std::string name = absl::StrCat(volume.name, ".", index);
-    control::ReplicaStatus status{.state = is_paused ? "paused" : "down"};
+    control::ReplicaStatus status{.state = is_paused ? control::ReplicaState::kPaused
+                                                     : control::ReplicaState::kDown};
     if (!is_paused) {
       status.problem = {"replica " + name + " is down",
                         "it needs a primary, and a host that runs no other replica",
@@ -95,7 +96,9 @@ void AddServerOnHosts(const control::ServerSpec& spec, const std::vector<ServerR
     const bool is_unfit = StandsBy(one, spec) && !one.is_fit();
     status.supervisors.push_back({.candidate = one.name,
                                   .active = &one == active,
-                                  .phase = is_unfit ? "unfit" : NameOf(one.phase)});
+                                  .phase = is_unfit ? "unfit" : NameOf(one.phase),
+                                  .stands_by = StandsBy(one, spec) && !is_unfit,
+                                  .is_unfit = is_unfit});
   }
   AddReplicasOnHosts(spec, view.reports, is_paused, volume);
   if (spec.port != 0) volume.server = spec.engine;  // otherwise it was never started

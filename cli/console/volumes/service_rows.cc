@@ -78,7 +78,7 @@ ServiceRow ReplicaRow(const control::ReplicaStatus& replica) {
   if (!replica.az.empty()) parts.push_back("zone " + replica.az);
   ServiceRow row{.kind = "replica",
                  .name = replica.name,
-                 .state = replica.state,
+                 .state = NameOf(replica.state),
                  .address = replica.address,
                  .detail = absl::StrJoin(parts, ", ")};
   if (!replica.problem.what.empty()) row.problems = {replica.problem};

@@ -10,12 +10,13 @@ namespace {
 
 control::VolumePicture VolumeWithReplicas() {
   control::VolumePicture volume{.name = "shop", .reader_address = "127.0.0.1:7082"};
-  volume.replicas = {{.name = "shop.1", .state = "streaming", .lag_us = 0},
-                     {.name = "shop.2", .state = "streaming", .lag_us = 4'000},
-                     {.name = "shop.3",
-                      .state = "lagging",
-                      .lag_us = 40'000'000,
-                      .problem = {"shop.3 lags", "", "hexad logs shop.3"}}};
+  volume.replicas = {
+      {.name = "shop.1", .state = control::ReplicaState::kStreaming, .lag_us = 0},
+      {.name = "shop.2", .state = control::ReplicaState::kStreaming, .lag_us = 4'000},
+      {.name = "shop.3",
+       .state = control::ReplicaState::kLagging,
+       .lag_us = 40'000'000,
+       .problem = {"shop.3 lags", "", "hexad logs shop.3"}}};
   return volume;
 }
 
@@ -23,7 +24,8 @@ TEST(ReplicaText, TheSummaryHasTheLagOfThoseThatServe) {
   control::VolumePicture volume = VolumeWithReplicas();
   EXPECT_EQ(ReplicaSummary(volume),
             "2 of 3 replicas serve reads, at most 4.0 ms behind; shop.3 is lagging.");
-  for (control::ReplicaStatus& replica : volume.replicas) replica.state = "paused";
+  for (control::ReplicaStatus& replica : volume.replicas)
+    replica.state = control::ReplicaState::kPaused;
   EXPECT_EQ(ReplicaSummary(volume), "");
 }
 

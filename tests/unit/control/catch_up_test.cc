@@ -70,7 +70,7 @@ TEST(CatchUpTest, AServerThatShouldRunNeedsItsStandbys) {
   EXPECT_THAT(ServerObstacles(cluster, {}), IsEmpty());
   EXPECT_THAT(ServerObstacles(cluster, {"main"}),
               ElementsAre("redis on volume main has no standby"));
-  status.supervisors.push_back({.candidate = "h2", .phase = "standby"});
+  status.supervisors.push_back({.candidate = "h2", .phase = "standby", .stands_by = true});
   EXPECT_THAT(ServerObstacles(cluster, {"main"}), IsEmpty());
   status.supervisors.push_back({.candidate = "h3", .phase = "failed"});
   EXPECT_THAT(ServerObstacles(cluster, {}),

@@ -152,9 +152,9 @@ TEST_F(ClientViewTest, WithoutItsStandbyTheServerIsHealthyButItsZoneMayNotFail) 
 TEST_F(ClientViewTest, AHostIsInTheZoneOfItsNodes) {
   cluster_.on_hosts = true;
   server().supervisors = {{"h3", 0, true, "serving"},
-                          {"h4", 0, false, "standby"},
+                          {"h4", 0, false, "standby", true},
                           {"h1", 0, false, "unfit"},
-                          {"h6", 0, false, "standby"}};
+                          {"h6", 0, false, "standby", true}};
   EXPECT_THAT(Headline(), HasSubstr("losing zone b causes a failover to zone c"));
 }
 

@@ -27,9 +27,11 @@ control::VolumePicture PostgresVolume() {
 TEST(ServiceRowsTest, TheServerAndEachReplicaHaveARowWithTheirAddress) {
   control::VolumePicture volume = PostgresVolume();
   volume.reader_address = "127.0.0.1:7082";
-  volume.replicas = {
-      {.name = "shop.1", .state = "streaming", .address = "127.0.0.1:7101", .lag_us = 4'000},
-      {.name = "shop.2", .problem = {"shop.2 is down", "it crashed", ""}}};
+  volume.replicas = {{.name = "shop.1",
+                      .state = control::ReplicaState::kStreaming,
+                      .address = "127.0.0.1:7101",
+                      .lag_us = 4'000},
+                     {.name = "shop.2", .problem = {"shop.2 is down", "it crashed", ""}}};
   const auto rows = ServiceRows(volume, {});
   ASSERT_EQ(rows.size(), 5U) << rows;
   EXPECT_EQ(rows[0]["address"], "127.0.0.1:7081");
