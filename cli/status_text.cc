@@ -121,7 +121,7 @@ void PrintNodes(const control::ClusterStatus& cluster, bool colour, std::ostream
 std::string ServerStandbys(const control::Placement& placement) {
   std::vector<std::string> hosts;
   for (const control::Standby& standby : placement.standbys) {
-    if (standby.ready) hosts.push_back(standby.name);
+    if (standby.ready && !standby.is_cut_off) hosts.push_back(standby.name);
   }
   return hosts.empty() ? ", no standby" : ", standby on " + absl::StrJoin(hosts, ", ");
 }

@@ -26,6 +26,10 @@ struct LinkRules {
   std::map<Direction, LinkRule> rules = {};
 
   LinkRule Of(const std::string& from, const std::string& to) const;
+  // Bytes do not travel in at least one direction.
+  bool Separate(const std::string& a, const std::string& b) const {
+    return Of(a, b).cut || Of(b, a).cut;
+  }
   // Forgets a direction that is neither cut nor slow.
   void Set(const Direction& direction, const LinkRule& rule);
 };

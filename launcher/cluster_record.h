@@ -140,8 +140,7 @@ struct ClusterRecord {
   std::string RelayAddress(const std::string& process, const std::string& address) const;
 };
 
-// In a test cluster with standbys, the name under which a zone's database servers reach the nodes.
-inline std::string ServersIn(const std::string& az) { return "servers-" + az; }
+using control::ServersIn;
 
 // Refuses `topology` (read from `file`) if it lacks a node of the record, or has one in another AZ.
 absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,

@@ -70,13 +70,11 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
     costs.push_back({control::SlackOf(volume, cluster, {was.begin(), was.end()}),
                      control::SlackOf(volume, cluster, {is.begin(), is.end()})});
     if (costs.back().after.can_write) continue;
+    control::ClusterStatus after = cluster;
+    after.faults.links = rules;
     for (const control::Standby& standby : control::PlacementOf(volume, cluster).standbys) {
-      const ProcessNames lost = CutOffFrom(
-          dir.record(), rules, volume.server.empty() ? standby.name : ServersIn(standby.zone));
-      if (standby.ready &&
-          control::SlackOf(volume, cluster, {lost.begin(), lost.end()}).can_write) {
+      if (standby.ready && control::ReachesQuorum(standby, volume, after, {}))
         costs.back().failover_zone = standby.zone;
-      }
     }
   }
   return costs;

@@ -71,15 +71,18 @@ std::string WriterLossText(const launcher::Plan& plan, const control::VolumePict
   if (plan.action == Action::kRestart) return "writes stop for a moment";
   const control::Placement placement = control::PlacementOf(volume, plan.cluster);
   const bool is_server = !volume.server.empty();
-  const auto survives = [&, hurt = plan.Names()](const std::string& name) {
-    return std::ranges::count(hurt,
-                              is_server ? launcher::SupervisorName(volume.name, name) : name) == 0;
+  const launcher::ProcessNames names = plan.Names();
+  const std::set<std::string> lost(names.begin(), names.end());
+  const auto survives = [&](const std::string& name) {
+    return !lost.contains(is_server ? launcher::SupervisorName(volume.name, name) : name);
   };
   if (is_server && !placement.name.empty() && survives(placement.name)) {
     return "a restart of the database disconnects clients";
   }
   for (const control::Standby& standby : placement.standbys) {
-    if (standby.ready && survives(standby.name)) return FailoverText(standby.zone);
+    if (standby.ready && survives(standby.name) &&
+        (!standby.needs_active_zone || control::ReachesQuorum(standby, volume, plan.cluster, lost)))
+      return FailoverText(standby.zone);
   }
   return absl::StrCat(
       is_server ? "the database stops" : "writes stop",

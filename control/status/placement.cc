@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "control/status/slack.h"
 
 namespace hexad::control {
 namespace {
@@ -38,20 +39,47 @@ std::vector<Standby> StandbysOfServer(const ServerStatus& status, const ClusterS
   return standbys;
 }
 
+std::string LinksOf(const Standby& standby, const VolumePicture& volume) {
+  return volume.server.empty() ? standby.name : ServersIn(standby.zone);
+}
+
+void AddPartitions(const VolumePicture& volume, const ClusterStatus& cluster,
+                   const std::string& active_zone, Standby& standby) {
+  bool has_cut = false;
+  std::set<std::string> active_nodes;
+  for (const NodePicture& node : cluster.nodes) {
+    has_cut = has_cut || cluster.faults.links.Separate(LinksOf(standby, volume), node.id);
+    if (node.az == active_zone) active_nodes.insert(node.id);
+  }
+  standby.is_cut_off = has_cut && !ReachesQuorum(standby, volume, cluster, {});
+  standby.needs_active_zone = has_cut && !ReachesQuorum(standby, volume, cluster, active_nodes);
+}
+
 }  // namespace
 
 const Standby* Placement::Successor() const {
-  const auto found = std::ranges::find_if(
-      standbys, [this](const Standby& one) { return one.ready && one.zone != zone; });
+  const auto found = std::ranges::find_if(standbys, [this](const Standby& one) {
+    return one.ready && !one.needs_active_zone && one.zone != zone;
+  });
   return found == standbys.end() ? nullptr : &*found;
 }
 
 std::string Placement::ZoneLossText() const {
   if (zone.empty()) return "";
   const Standby* next = Successor();
-  if (next == nullptr) return "losing zone " + zone + " stops the database: no standby is ready";
+  if (next == nullptr) {
+    const bool is_cut = std::ranges::any_of(standbys, &Standby::needs_active_zone);
+    return absl::StrCat("losing zone ", zone, " stops the database: ",
+                        is_cut ? "a partition would leave its standby without a write quorum"
+                               : "no standby is ready");
+  }
   return absl::StrCat("losing zone ", zone, " causes a failover to ",
                       next->zone.empty() ? next->name : "zone " + next->zone);
+}
+
+bool ReachesQuorum(const Standby& standby, const VolumePicture& volume,
+                   const ClusterStatus& cluster, const std::set<std::string>& lost) {
+  return SlackOf(volume, cluster, lost, LinksOf(standby, volume)).can_write;
 }
 
 Placement PlacementOf(const VolumePicture& volume, const ClusterStatus& cluster) {
@@ -73,6 +101,8 @@ Placement PlacementOf(const VolumePicture& volume, const ClusterStatus& cluster)
   }
   placement.zone = ZoneOf(placement.name, cluster);
   std::erase_if(placement.standbys, [&](const Standby& one) { return one.name == placement.name; });
+  for (Standby& standby : placement.standbys)
+    AddPartitions(volume, cluster, placement.zone, standby);
   return placement;
 }
 

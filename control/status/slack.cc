@@ -19,19 +19,21 @@ compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
   return compute::CountCopies(*health, TimelineId(volume.timeline), lost);
 }
 
-// The nodes take seconds to notice an injected cut, and never do for a closed volume. Mounts have the
-// bench's links, except those of servers with standbys.
+// The nodes take seconds to notice an injected cut, and never do for a closed volume.
+std::set<NodeId> CutOffFrom(const std::string& links, const ClusterStatus& cluster) {
+  std::set<NodeId> cut;
+  for (const NodePicture& node : cluster.nodes) {
+    if (cluster.faults.links.Separate(links, node.id)) cut.emplace(node.id);
+  }
+  return cut;
+}
+
+// Mounts have the bench's links, except those of servers with standbys.
 std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterStatus& cluster) {
   const bool is_computes =
       !volume.writer.empty() && volume.mounted_at.empty() && volume.server.empty();
-  std::string writer = is_computes ? volume.writer : volume.server_status.links;
-  if (writer.empty()) writer = kBench;
-  const LinkRules& links = cluster.faults.links;
-  std::set<NodeId> cut;
-  for (const NodePicture& node : cluster.nodes) {
-    if (links.Of(writer, node.id).cut || links.Of(node.id, writer).cut) cut.emplace(node.id);
-  }
-  return cut;
+  const std::string& writer = is_computes ? volume.writer : volume.server_status.links;
+  return CutOffFrom(writer.empty() ? kBench : writer, cluster);
 }
 
 // An injected partition does not end by itself.
@@ -69,13 +71,14 @@ bool HasVoteQuorum(const ClusterStatus& cluster) {
 }
 
 VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
-                    const std::set<std::string>& lost) {
+                    const std::set<std::string>& lost, const std::string& links) {
   VolumeSlack slack;
   slack.volume = volume.name;
   slack.leased = !volume.server.empty() && volume.server_status.leased;
   if (volume.pgs.empty()) return slack;
   const std::set<NodeId> gone = NodeIdsOf(lost);
-  std::set<NodeId> unreachable = CutOffFromWriter(volume, cluster);
+  std::set<NodeId> unreachable =
+      links.empty() ? CutOffFromWriter(volume, cluster) : CutOffFrom(links, cluster);
   unreachable.insert(gone.begin(), gone.end());
   slack.up = slack.of = static_cast<int>(volume.pgs.front().membership.copies());
   slack.write_need = static_cast<int>(volume.pgs.front().membership.write);

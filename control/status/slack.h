@@ -38,9 +38,10 @@ struct VolumeSlack {
 std::set<NodeId> NodeIdsOf(const std::set<std::string>& names);
 bool HasVoteQuorum(const ClusterStatus& cluster);
 
-// `lost`: nodes to count as gone although they are up.
+// `lost`: nodes to count as gone although they are up. `links`: whose injected partitions count, if not
+// those of the volume's writer.
 VolumeSlack SlackOf(const VolumePicture& volume, const ClusterStatus& cluster,
-                    const std::set<std::string>& lost = {});
+                    const std::set<std::string>& lost = {}, const std::string& links = "");
 
 // Would a write succeed now? Enough nodes store it, and somebody may write: the bench, or the
 // compute, which opens a volume for whoever asks.

@@ -61,13 +61,15 @@ ServiceRow ServerRow(const control::VolumePicture& volume) {
 ServiceRow StandbyRow(const control::Standby& standby, const control::ServerStatus& server) {
   ServiceRow row{.kind = "standby",
                  .name = standby.name,
-                 .state = standby.ready ? "ready" : "down",
+                 .state = standby.ready && !standby.is_cut_off ? "ready" : "down",
                  .detail = standby.zone.empty() ? "" : "zone " + standby.zone};
   if (const auto known = server.standby_problems.find(standby.name);
       known != server.standby_problems.end()) {
     row.problems.push_back({known->second.why});
   } else if (!standby.ready) {
     row.problems.push_back({"it cannot take over"});
+  } else if (standby.is_cut_off) {
+    row.problems.push_back({"a partition leaves it without a write quorum"});
   }
   return row;
 }

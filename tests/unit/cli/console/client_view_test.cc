@@ -149,6 +149,18 @@ TEST_F(ClientViewTest, WithoutItsStandbyTheServerIsHealthyButItsZoneMayNotFail) 
   EXPECT_THAT(DryRun(zone_a_), HasSubstr("the database stops until"));
 }
 
+TEST_F(ClientViewTest, AStandbyThatIsCutOffPromisesNoFailover) {
+  const std::string standby = control::ServersIn("b");
+  cluster_.faults.links.Set({standby, "n1"}, {.cut = true});
+  EXPECT_THAT(Status(), HasSubstr("losing zone a causes a failover to zone b"));
+  cluster_.faults.links.Set({"n5", standby}, {.cut = true});
+  EXPECT_THAT(Status(), HasSubstr("losing zone a stops the database: a partition"));
+  EXPECT_THAT(DryRun(zone_a_), HasSubstr("the database stops until"));
+  EXPECT_EQ(Page()["services"][1]["state"], "ready");
+  cluster_.faults.links.Set({"n6", standby}, {.cut = true});
+  EXPECT_EQ(Page()["services"][1]["state"], "down");
+}
+
 TEST_F(ClientViewTest, AHostIsInTheZoneOfItsNodes) {
   cluster_.on_hosts = true;
   server().supervisors = {{"h3", 0, true, "serving"},
