@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 FIRST_TIER = ("format", "lint", "build", "first", "tidy-recent")
 SECOND_TIER = ("build-all", "second", "tidy", "build-asan", "asan", "fuzz", "build-tsan", "tsan")
-LONG_TIER = ("slow", "bugs", "clang", "apart", "traces", "hosts", "kubernetes", "debian")
+LONG_TIER = ("slow", "bugs", "clang", "apart", "traces", "hosts", "kubernetes", "debian", "last-release")
 REQUIRED = (*FIRST_TIER, "tidy")  # no time limit leaves these out
 NEED_HISTORY = ("lint", "tidy-recent", "tidy")
 BACKGROUND = ("tidy-recent", "tidy", "build-asan", "build-tsan")  # in this order, beside the tests, which mostly wait

@@ -1,6 +1,7 @@
-"""Hosts without systemd. They share the machine's programs, and run the ExecStart lines of the real unit files."""
+"""Hosts without systemd. They share the machine's databases, and run the ExecStart lines of the real unit files."""
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 
@@ -37,8 +38,10 @@ RESTART = 'while :; do "$@"; echo "the unit exited with $?"; sleep "$0"; done'
 class PlainHost(lab.Host):
     def __init__(self, network, name, programs):
         super().__init__(network, name)
-        self.programs = programs
+        self.programs = self.directory / "programs"
         self.units = {}
+        self.programs.mkdir()
+        self.install(programs)
         for directory in PRIVATE_DIRECTORIES:
             (self.root / directory).mkdir(parents=True)
         self.path("/tmp").chmod(0o1777)
@@ -49,6 +52,17 @@ class PlainHost(lab.Host):
         self.path("/usr/local/sbin/systemctl").write_text(SYSTEMCTL)
         self.path("/usr/local/sbin/systemctl").chmod(0o755)
         self.power_on()
+
+    def install(self, programs):
+        """As a package's upgrade, followed by `systemctl restart 'hexad-*'`."""
+        for program in programs.glob("hexad*"):
+            if not program.name.startswith(("hexad-sim", "hexad-bench")):
+                (self.programs / program.name).unlink(missing_ok=True)
+                shutil.copy(program, self.programs)
+        stopped = [first_child(first_child(unit.pid)) for unit in self.units.values()]  # below nsenter and RESTART
+        for pid in stopped:
+            os.kill(pid, signal.SIGTERM)
+        lab.wait_for("the units to stop", lambda: not any(os.path.exists(f"/proc/{pid}") for pid in stopped))
 
     def boot(self):
         self.process = subprocess.Popen(
