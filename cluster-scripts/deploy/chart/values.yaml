@@ -13,7 +13,7 @@ servers:
   - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
 
 # With a volume here, the Service RELEASE-dynamodb serves DynamoDB's API on port 8000 (docs/guides/dynamodb.md).
-# A change restarts the storage nodes, one at a time. In a cluster below level 3, first upgrade and run hexad upgrade --finish.
+# A change restarts the storage nodes, one at a time.
 dynamodb:
   volumes: []
 
