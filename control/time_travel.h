@@ -41,8 +41,7 @@ struct CloneResult {
 // A running compute also opens the clone, unless it holds files. For a request without a target,
 // the caller first flushes the volume's mount.
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
-                                        const v1::CloneVolumeRequest& request,
-                                        MountFlush flush = {});
+                                        const v1::CloneVolumeRequest& request, MountFlush flush);
 
 // The volume is, or was, mounted: its first page begins a file system.
 absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volume);

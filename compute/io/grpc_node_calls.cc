@@ -119,7 +119,6 @@ void GrpcNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::Di
   if (!channel.ok()) return done(channel.status());
   v1::DescribeRequest wire;
   wire.set_with_pgs(true);
-  wire.set_with_segments(true);
   wire.set_copies_suffice(true);
   (*channel)->Describe(wire, timeout, Plainly(std::move(done)));
 }

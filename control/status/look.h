@@ -22,6 +22,7 @@ struct CollectOptions {
   std::map<std::string, std::string> known_writers = {};
   bool with_writers = true;  // false: only nodes are asked
 };
+// Database servers are left to the caller: see servers::AddServersOnHosts.
 ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& options = {});
 
 }  // namespace hexad::control

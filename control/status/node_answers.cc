@@ -89,7 +89,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   if (spec.repair_after_ms != 0) options.repair_after = Duration::Millis(spec.repair_after_ms);
   std::vector<int64_t> clocks;
   for (const auto& said : answers.said) {
-    if (said.ok() && said->clock_us() > 0 && cluster.supervisor() == nullptr) {
+    if (said.ok() && cluster.supervisor() == nullptr) {
       clocks.push_back(said->clock_us());
     }
   }

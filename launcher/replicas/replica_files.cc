@@ -11,8 +11,6 @@
 namespace hexad::launcher {
 namespace {
 
-// The endpoint drops a replica whose supervisor is silent for this long.
-
 // A string with the text of pids/NAME.json. A damaged one stands for no process.
 void QuotedIdentity(process::JsonValue json, ProcessIdentity& identity) {
   std::string text = EncodeIdentity(identity);

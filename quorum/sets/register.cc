@@ -74,7 +74,7 @@ void MergeVoters(std::vector<Voter>& voters, const std::vector<Voter>& more) {
     } else if (known->healing < voter.healing) {
       *known = voter;
     } else if (known->healing == voter.healing && known->moved_to == NodeId()) {
-      known->moved_to = voter.moved_to;  // an older program passes entries on without it
+      known->moved_to = voter.moved_to;  // an entry stored before 0.3.0 may lack it
     }
   }
 }

@@ -96,7 +96,7 @@ struct ServerReport {
 
   // Only in caller metadata.
   std::string notice = {};  // about its running server, or about why it could not take over
-  std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
+  std::optional<CandidateEndpoint> endpoint = {};  // nothing: a local supervisor
   std::optional<HostFitness> fitness = {};         // nothing: a local supervisor
   bool is_clone = false;                           // its host's clone manager runs it
   std::optional<CandidateReplica> replica = {};

@@ -8,6 +8,7 @@
 namespace hexad::servers {
 namespace {
 
+// The endpoint drops a replica whose supervisor is silent for this long.
 constexpr int64_t kReplicaReportLifetimeMs = 5'000;
 
 }  // namespace

@@ -23,7 +23,6 @@ constexpr uint8_t kPathFormat = 4;  // of paths alone, which are read in both
 // Of a coalesced mark from an older release, which ends with a list of cleared pages. Only read.
 constexpr uint8_t kClearedFormat = 4;
 // Of a config or manifest with a change of membership, and of an identity that a repair has touched.
-// All others are written as before, so that an older program opens a folder until its first repair.
 constexpr uint8_t kRepairFormat = 4;
 constexpr uint8_t kMovedSeatFormat = 5;    // of an identity that knows of a seat on another node
 constexpr uint8_t kReplicationFormat = 5;  // of a manifest with a replication state

@@ -96,7 +96,7 @@ TEST_F(ControlTest, CreatesClonesAndBacktracksAVolume) {
   clone.set_volume("data");
   clone.set_name("copy");
   *clone.mutable_target() = *second;
-  ASSERT_EQ(control::CloneVolume(*remote_, clone).status(), absl::OkStatus());
+  ASSERT_EQ(control::CloneVolume(*remote_, clone, /*flush=*/{}).status(), absl::OkStatus());
   (*writer)->Close();
   ASSERT_EQ(control::Backtrack(*remote_, "data", *first).status(), absl::OkStatus());
   EXPECT_THAT(ReadFirstPage("data"), testing::StartsWith("first"));

@@ -35,6 +35,13 @@ esac
 RESTART = 'while :; do "$@"; echo "the unit exited with $?"; sleep "$0"; done'
 
 
+def link_or_copy(source, target):
+    try:
+        os.link(source, target)
+    except OSError:  # another file system
+        shutil.copy(source, target)
+
+
 class PlainHost(lab.Host):
     def __init__(self, network, name, programs):
         super().__init__(network, name)
@@ -58,7 +65,7 @@ class PlainHost(lab.Host):
         for program in programs.glob("hexad*"):
             if not program.name.startswith(("hexad-sim", "hexad-bench")):
                 (self.programs / program.name).unlink(missing_ok=True)
-                shutil.copy(program, self.programs)
+                link_or_copy(program, self.programs / program.name)
         stopped = [first_child(first_child(unit.pid)) for unit in self.units.values()]  # below nsenter and RESTART
         for pid in stopped:
             os.kill(pid, signal.SIGTERM)

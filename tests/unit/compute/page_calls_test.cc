@@ -120,7 +120,8 @@ class PageCallsTest : public ::testing::Test {
 TEST_F(PageCallsTest, PagesOfOneNodeTravelTogether) {
   CountingNode node;
   AskFor(kReads, node);
-  EXPECT_EQ(node.runs + node.calls, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
+  EXPECT_EQ(node.calls, 0);
+  EXPECT_EQ(node.runs, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
 }
 
 TEST_F(PageCallsTest, ARunTakesFewerCalls) {

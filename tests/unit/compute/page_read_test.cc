@@ -338,7 +338,6 @@ TEST_F(PageReadTest, MembersThatOnlyLagDoNotExpireAReadPoint) {
   EXPECT_EQ(ReadFrom("EEELAA"), absl::StatusCode::kOutOfRange);
 }
 
-// Nodes up to 0.2.0 refuse an expired read point as if they lagged.
 TEST_F(PageReadTest, TheRefusalOfACompleteMemberIsFinal) {
   BeginSnapshot(kMembers);
   EXPECT_EQ(ReadFrom("LLLAAA"), absl::StatusCode::kOutOfRange);
