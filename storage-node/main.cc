@@ -158,7 +158,7 @@ void Declare(CLI::App& app, Flags& flags) {
                "instead of two on a journaling file system (default: on)");
   app.add_flag("--raise-level", flags.raise_level,
                "Raise the level of a directory that is too old for this release, instead of "
-               "refusing it. hexad up passes this");
+               "refusing it. Nodes of a local cluster get this");
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();

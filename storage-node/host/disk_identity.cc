@@ -10,6 +10,7 @@
 #include "proto/peer_version.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
+#include "spdlog/spdlog.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -107,6 +108,11 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
   const proto::Release own = proto::ThisRelease();
   if (own.Speaks(identity->level)) return identity;
   if (has_joined && earlier == EarlierLevel::kRefuse) return CheckDiskLevel(identity->level, own);
+  if (has_joined) {
+    spdlog::warn(
+        "{}: raising the data directory from level {} to {}; earlier releases refuse it then",
+        node.value(), identity->level, own.min_level);
+  }
   // Each level reads what the earlier ones stored, so only this number changes.
   identity->level = own.min_level;
   if (auto noted = WriteIdentity(store, *identity); !noted.ok()) return noted;

@@ -24,7 +24,7 @@ struct DiskIdentity {
 // What a node does with a directory whose level is below all that its release speaks.
 enum class EarlierLevel : uint8_t {
   kRefuse,  // its peers and callers may still run the release that needs that level
-  kRaise,   // all processes of a local cluster change their release together
+  kRaise,   // a local cluster is stopped for an upgrade
 };
 
 // The identity on the disk; on a fresh one, it is made (`fresh_incarnation`, not 0) and synced
