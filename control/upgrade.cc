@@ -17,6 +17,7 @@ namespace hexad::control {
 namespace {
 
 constexpr process::Millis kDescribeReleaseTimeout{3'000};
+constexpr process::Millis kRunningReleaseTimeout{500};
 constexpr process::Millis kRaiseLevelTimeout{30'000};
 constexpr process::Millis kNewNodesTimeout{10'000};
 
@@ -92,6 +93,22 @@ absl::Status RaiseNewCluster(const Cluster& cluster) {
     cluster.progress().say(absl::StrCat("the cluster stays at level ", plan.level, ", because ",
                                         plan.blockers.front(),
                                         ".  Later: ", process::Command({"upgrade", "--finish"})));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RequireUserFilter(const Cluster& cluster, const std::string& what) {
+  std::vector<bool> running;
+  for (const topology::TopologyNode& node : cluster.spec().topology.nodes) {
+    running.push_back(cluster.StateOf(node.id.value()) == ProcessState::kUp);
+  }
+  for (const auto& node :
+       cluster.client().DescribeNodes(running, /*with_segments=*/false, kRunningReleaseTimeout)) {
+    if (!node.ok() || node->version() != "0.2.0") continue;  // as 0.3.0 calls itself
+    return process::Refused(
+        {what,
+         node->node() + " still runs Hexad 0.3.0, whose databases admit every user of this machine",
+         absl::StrCat(process::Command({"down"}), " && ", process::Command({"up"}))});
   }
   return absl::OkStatus();
 }

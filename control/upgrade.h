@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "control/cluster.h"
@@ -22,5 +23,9 @@ absl::Status RaiseLevel(const Cluster& cluster, uint32_t level);
 // Takes a cluster that was formed just now to the level of its release. If its nodes run several
 // releases, or one stays unreachable, it says so and leaves the level.
 absl::Status RaiseNewCluster(const Cluster& cluster);
+
+// Refuses while a node of a local cluster runs 0.3.0. Its endpoint and servers then do too, and admit
+// every user of the machine.
+absl::Status RequireUserFilter(const Cluster& cluster, const std::string& what);
 
 }  // namespace hexad::control

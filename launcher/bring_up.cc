@@ -73,6 +73,8 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
 }
 
 absl::Status KeepAllowedUsers(const Launcher& launcher, const AllowedUsers& allowed) {
+  RETURN_IF_ERROR(
+      control::RequireUserFilter(launcher.cluster(), "cannot change the allowed users"));
   RETURN_IF_ERROR(allowed.Save(launcher.dir().folder()));
   const std::string names = allowed.Describe();
   launcher.options().say(absl::StrCat(

@@ -22,6 +22,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
 #include "control/status/picture.h"
+#include "control/upgrade.h"
 #include "control/volume_view.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/jobs/job_cluster.h"
@@ -187,6 +188,9 @@ void ShowClone(const Session& session, launcher::Launcher& launcher, const Clone
 absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, CloneOptions& options,
                         launcher::BranchRequest& request) {
   ASSIGN_OR_RETURN(const auto endpoint, ParseEndpointFlags(options.branch.endpoint));
+  if (!launcher.record().on_hosts() && (options.branch.serve || request.reset)) {
+    RETURN_IF_ERROR(control::RequireUserFilter(launcher.cluster(), "cannot serve " + options.name));
+  }
   const auto branch = launcher::EnsureBranch(launcher, request);
   if (!branch.ok()) return CannotClone(options, branch.status());
   options.branch.serve |=

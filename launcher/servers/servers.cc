@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/time_travel.h"
+#include "control/upgrade.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "launcher/machine/runner_name.h"
@@ -105,7 +106,8 @@ absl::Status CheckServerRequest(const Launcher& launcher, const servers::ServerR
                              "repeat the command that began it, or: " +
                                  process::Command({"volume", "drop", request.volume})});
   }
-  return absl::OkStatus();
+  if (launcher.record().on_hosts()) return absl::OkStatus();
+  return control::RequireUserFilter(launcher.cluster(), "cannot serve volume " + request.volume);
 }
 
 absl::StatusOr<servers::RunningServer> Serve(Launcher& launcher,

@@ -7,7 +7,7 @@ import pathlib
 import signal
 import sys
 
-from harness import check, main
+from harness import REFUSED, check, main
 from harness.servers import SupervisedTest, port_of
 
 NEW, OLD = pathlib.Path(sys.argv[1]).absolute(), pathlib.Path(os.environ["HEXAD_OTHER"]).absolute()
@@ -28,6 +28,8 @@ class LastRelease(SupervisedTest):
         old = self.server("db")
 
         self.cluster.hexad = NEW
+        for command in (("up", "--allow-users", "none"), ("redis", "other", "--pause-after", "2s")):
+            self.assertIn("admit every user", self.hexad(*command, code=REFUSED))
         (killed,) = [one["pid"] for one in old["supervisors"]]
         restarter = int(check("ps", "-o", "ppid=", "-p", str(killed)).stdout)  # it would start the old program again
         for pid in (restarter, killed):
