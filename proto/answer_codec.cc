@@ -90,6 +90,7 @@ struct AnswerEncoder {
     ack->set_scl(in.scl.value());
     ack->set_free_kib(in.space.free_bytes >> 10);
     ack->set_reserve_kib(in.space.reserve_bytes >> 10);
+    ack->set_write_us(static_cast<uint32_t>(std::min<int64_t>(in.write_time.micros(), UINT32_MAX)));
   }
   void operator()(const quorum::CommitFound& in) const {
     v1::CommitFound* wire = out->mutable_commit_found();
@@ -258,7 +259,8 @@ absl::StatusOr<SegmentAnswer> FromWire(v1::SegmentAnswer&& wire) {
     case v1::SegmentAnswer::kAck:
       return quorum::Ack{from,
                          Lsn(wire.ack().scl()),
-                         {wire.ack().free_kib() << 10, wire.ack().reserve_kib() << 10}};
+                         {wire.ack().free_kib() << 10, wire.ack().reserve_kib() << 10},
+                         Duration::Micros(wire.ack().write_us())};
     case v1::SegmentAnswer::kRefused:
       return Decode(from, wire.refused());
     case v1::SegmentAnswer::kCommitFound:

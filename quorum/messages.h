@@ -264,7 +264,9 @@ struct Begun {
 struct Ack {
   Envelope from;
   Lsn scl;
-  DiskSpace space = {};  // set by the node's host
+  // Set by the node's host.
+  DiskSpace space = {};
+  Duration write_time = {};  // of the synced write that it follows; zero: there was none
 };
 
 struct CommitPoint {

@@ -24,6 +24,7 @@
 #include "quorum/base/types.h"
 #include "quorum/sets/membership.h"
 #include "quorum/writer/boxcar_queue.h"
+#include "quorum/writer/pipeline.h"
 
 namespace hexad::quorum {
 
@@ -71,6 +72,7 @@ struct MemberStream {
   int bad_rounds = 0;                   // rounds of refused bytes since it last acknowledged
   Instant bad_since;
   Duration last_ack;  // from sealing to acknowledging, of the last boxcar
+  NetworkTime network;
 
   MemberStream(const Member& member, bool exists)
       : node(member.node), az(member.az), incarnation(member.incarnation), exists(exists) {}

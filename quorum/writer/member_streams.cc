@@ -1,6 +1,8 @@
 #include "quorum/writer/member_streams.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "quorum/base/marks.h"
@@ -117,6 +119,19 @@ bool MemberStreams::SomebodyLacks(Lsn last) const {
   return std::ranges::any_of(members_, [&](const MemberStream& member) {
     return member.state != MemberStream::State::kIdle && member.scl < last;
   });
+}
+
+std::optional<Duration> MemberStreams::NetworkToQuorum(size_t at_most) const {
+  const size_t need = at_most == 0 ? need_ : std::min<size_t>(at_most, need_);
+  std::array<Duration, kMaxMembers> times;
+  size_t measured = 0;
+  for (const MemberStream& member : members_) {
+    const std::optional<Duration> time = member.network.shortest();
+    if (member.may_send() && time.has_value()) times.at(measured++) = *time;
+  }
+  if (measured < need) return std::nullopt;
+  std::ranges::sort(std::span(times).first(measured));
+  return times[need - 1];
 }
 
 Instant MemberStreams::RetryAt() const {

@@ -51,6 +51,9 @@ class MemberStreams {
   Lsn RetainedAtWriteQuorum() const;
   // Is a segment connected that lacks something up to there?
   bool SomebodyLacks(Lsn last) const;
+  // The round trip to the nearest members that make a write quorum, or to `at_most` of them unless that
+  // is 0. Nothing if too few are measured.
+  std::optional<Duration> NetworkToQuorum(size_t at_most) const;
   // When the first of them is to be asked again.
   Instant RetryAt() const;
 

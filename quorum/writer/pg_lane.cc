@@ -36,6 +36,7 @@ PgLane::PgLane(const WriterOptions& options, LaneStart start)
       open_(start_.envelope.timeline, start_.envelope.pg, start_.envelope.epoch),
       queue_(start_.path.fork_tail()),
       pacer_(options.longest_wait),
+      pipeline_(options.pipeline_above),
       pgcl_(start_.membership.Quorums().write, static_cast<int>(start_.membership.members.size()),
             start_.path.fork_tail()),
       members_(start_.membership, /*exist=*/!start_.create),
@@ -59,7 +60,8 @@ void PgLane::Add(RecordView record, LaneTurn& turn) {
   if (full || BUGGIFY(boxcar_sealed_early)) Seal(turn);
 }
 
-void PgLane::MtrAdded(size_t clients) {
+void PgLane::MtrAdded(size_t clients, Instant now) {
+  pipeline_.MtrArrived(clients, now);
   if (open_.empty()) {
     queue_.MtrEnded(clients);
   } else {
@@ -73,6 +75,7 @@ void PgLane::Seal(LaneTurn& turn) {
   queue_.Push(open_.Seal(turn.vdl, turn.pgmrpl), std::exchange(open_mtrs_, 0), turn.now);
   if (options_.packs_log) queue_.ShortenLast();
   pacer_.Left();
+  seal_at_ = Instant::Never();
   told_ = turn.vdl;
   announce_at_ = Instant::Never();
   for (MemberStream& member : members_) Pump(member, turn);
@@ -133,16 +136,28 @@ void PgLane::QuorumReached(Instant now) {
   }
   if (seq <= awaited_) return;
   const BoxcarQueue::Seq before = std::exchange(awaited_, seq);
+  const Instant sealed_at = queue_[awaited_ - 1].sealed_at;
+  pipeline_.RoundEnded(now - sealed_at, members_.NetworkToQuorum(options_.pace_at_ack), now);
   if (awaited_ < queue_.end()) return;
   size_t arrived = 0;
   for (BoxcarQueue::Seq at = before; at < awaited_; ++at) arrived += queue_[at].mtrs;
-  pacer_.QuorumReached(arrived, open_mtrs_, queue_[awaited_ - 1].sealed_at, now);
+  if (pipeline_.overlaps()) arrived = 0;  // nobody is about to return
+  pacer_.QuorumReached(arrived, open_mtrs_, sealed_at, now);
 }
 
 void PgLane::SealIfDue(LaneTurn& turn) {
-  if (awaited_ < queue_.end()) return;
-  if (!pacer_.MayLeave(open_mtrs_, turn.line, turn.now)) return;
-  if (!open_.empty()) Seal(turn);
+  const size_t in_flight = queue_.end() - awaited_;
+  if (in_flight > 0) {
+    seal_at_ = open_.empty() ? Instant::Never()
+                             : pipeline_.NextSlot(in_flight, queue_[queue_.end() - 1].sealed_at,
+                                                  turn.line.ends());
+    if (turn.now < seal_at_) return;
+    SOMETIMES(boxcars_overlap);
+    return Seal(turn);
+  }
+  const bool may_leave = pacer_.MayLeave(open_mtrs_, turn.line, turn.now);
+  seal_at_ = pacer_.deadline();
+  if (may_leave && !open_.empty()) Seal(turn);
 }
 
 void PgLane::Settle(LaneTurn& turn) {
@@ -207,8 +222,7 @@ void PgLane::Tick(LaneTurn& turn) {
 
 Instant PgLane::NextDeadline() const {
   const Instant resend = queue_.in_flight() ? resend_at_ : Instant::Never();
-  return std::min(
-      {retry_at_, resend, announce_at_, heartbeat_at_, pacer_.deadline(), members_.poll_at()});
+  return std::min({retry_at_, resend, announce_at_, heartbeat_at_, seal_at_, members_.poll_at()});
 }
 
 // The end of a boxcar may lie above both the read point and PGCL, and no segment need ever come
@@ -239,7 +253,7 @@ void PgLane::CheckInvariants() const {
   // Records wait in the open boxcar only behind something that will come back with a quorum, or
   // for a while.
   INVARIANT(open_.empty() || queue_.last_lsn() < open_.first_lsn());
-  INVARIANT(open_.empty() || queue_.in_flight() || pacer_.deadline() != Instant::Never());
+  INVARIANT(open_.empty() || queue_.in_flight() || seal_at_ != Instant::Never());
   INVARIANT(pgcl() <= queue_.last_lsn());
   for (size_t i = 0; i < members_.size(); ++i) {
     const MemberStream& member = members_[i];

@@ -2,7 +2,7 @@
 //
 //   Add --> [ open boxcar ] --seal--> [ boxcar queue ] --pump--> six streams
 //                             |                                      |
-//            SealPacer, or the target size                  acks: SCL, PGCL
+//            SealPacer and Pipeline, or the target size     acks: SCL, PGCL
 //
 // A lane knows nothing of other PGs. It tells its VolumeWriter that PGCL moved, and is told the
 // VDL.
@@ -14,6 +14,7 @@
 
 #include "quorum/writer/boxcar_queue.h"
 #include "quorum/writer/member_streams.h"
+#include "quorum/writer/pipeline.h"
 #include "quorum/writer/seal_pacer.h"
 #include "quorum/writer/volume_writer.h"
 
@@ -51,7 +52,7 @@ class PgLane {
   // Appends a record, linked to the PG's last one; seals what is full.
   void Add(RecordView record, LaneTurn& turn);
   // The MTR has no more records in this PG.
-  void MtrAdded(size_t clients);
+  void MtrAdded(size_t clients, Instant now);
   // Records wait although no boxcar is awaited.
   bool HoldsBack() const { return !open_.empty() && awaited_ == queue_.end(); }
   // Bytes sealed without quorum, and open.
@@ -126,6 +127,7 @@ class PgLane {
   // The first boxcar that the open one waits for: queue_.quorum(), unless a bench paces at an ack.
   BoxcarQueue::Seq awaited_ = 0;
   SealPacer pacer_;
+  Pipeline pipeline_;
   PgclTracker pgcl_;
   MemberStreams members_;
   Lsn last_lsn_;
@@ -134,6 +136,7 @@ class PgLane {
   bool in_use_ = true;
 
   // Instants are lower bounds: a Tick that comes for nothing sets them right.
+  Instant seal_at_ = Instant::Never();   // the pipeline or the pacer holds the open boxcar
   Instant retry_at_ = Instant::Never();  // of all members
   Instant resend_at_ =
       Instant::Never();  // of all members; counts only while something is in flight

@@ -221,6 +221,7 @@ bool PgLane::OnAck(int index, const Ack& ack, LaneTurn& turn) {
   const auto rank = std::count_if(scls.begin(), scls.end(),
                                   [&newest](Lsn scl) { return scl >= newest.last_lsn(); });
   member.last_ack = turn.now - newest.sealed_at;
+  if (ack.write_time > Duration()) member.network.Add(member.last_ack - ack.write_time, turn.now);
   turn.out.emplace_back(AckTimed{static_cast<int>(rank), start_.membership.pg, member.node,
                                  newest.last_lsn(), member.last_ack});
   return moved;

@@ -1,7 +1,7 @@
 // When an open boxcar leaves although it is not full.
 //
 // Nothing in flight: at once, so an idle volume adds no latency. Something in flight: not before it
-// has its quorum. And then not in that very moment either: those whose commits have just become
+// has its quorum, or the Pipeline has a slot. And then not in that very moment either: those whose commits have just become
 // durable are about to come again, and whoever leaves without them makes them wait for a whole
 // round, so that for ever one half of the clients waits while the other is on its way. So the pacer
 // waits for most of what has just arrived, for as long as the last round took at the longest; where

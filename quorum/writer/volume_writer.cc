@@ -187,7 +187,7 @@ void VolumeWriter::AppendRecords(const SubmitMtr& mtr, Lsn first, LaneTurn& turn
     volume_prev_ = record.lsn;
     record.lsn = record.lsn.Next();
   }
-  for (const Run& run : runs_) lanes_[run.lane]->MtrAdded(mtr.clients);
+  for (const Run& run : runs_) lanes_[run.lane]->MtrAdded(mtr.clients, turn.now);
 }
 
 void VolumeWriter::Touch(size_t lane, Lsn lsn) {

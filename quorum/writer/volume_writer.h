@@ -7,6 +7,7 @@
 //
 // Nothing here votes or retries by timer in the normal case: a boxcar leaves at once when its PG
 // has nothing in flight, and fills while something is (Verbitski 2018, section 2.2; SealPacer).
+// Where a round is mostly network, several are in flight (Pipeline).
 // Fewer than six copies are gossip's business; fewer than four are resent from what is retained
 // here.
 //
@@ -177,6 +178,9 @@ struct WriterOptions {
   uint64_t lal = kMaxLal;                  // 1 to kMaxLal
   size_t boxcar_target_bytes = 256 << 10;  // seal at this size even while something is in flight
   Duration longest_wait = Duration::Millis(10);  // of an open boxcar, for more (SealPacer)
+  // Boxcars overlap if the round trip to a write quorum is longer (Pipeline). On loopback, where a
+  // round is all CPU time, it is not.
+  Duration pipeline_above = Duration::Micros(750);
   // For benches: the next boxcar leaves after this many acks of the last one, if that is sooner than
   // its write quorum. It changes nothing about what is durable. 0: at the write quorum.
   size_t pace_at_ack = 0;

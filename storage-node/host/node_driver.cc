@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kInlineBytes = 64 * 1024;
 // Received and not yet on the disk: above this, streams are held back.
 constexpr size_t kMaxQueuedBytes = 8 << 20;
+constexpr Duration kCommitsLinger = Duration::Seconds(1);
 // Larger writes, such as a fill's, take long on any disk: they would make it look slow.
 constexpr size_t kTimedBytes = 256 * 1024;
 
@@ -46,7 +47,7 @@ Instant NodeDriver::Now() {
 
 // ---- stepping -----------------------------------------------------------------------------------
 
-void NodeDriver::StepLocked(const NodeInput& input, Later& later) {
+void NodeDriver::StepLocked(const NodeInput& input, Later& later, Duration write_time) {
   const Instant now = Now();
   core_.Step(input, now, effects_);
   for (NodeEffect& effect : effects_) {
@@ -55,6 +56,7 @@ void NodeDriver::StepLocked(const NodeInput& input, Later& later) {
       queued_.bytes += BytesOf(persist->batch);
       queued_.persists.push_back(std::move(*persist));
     } else if (auto* reply = std::get_if<Reply>(&effect)) {
+      if (auto* ack = std::get_if<quorum::Ack>(&reply->answer)) ack->write_time = write_time;
       outside_.QueueReply(std::move(*reply));
     } else {
       later.push_back(std::move(effect));
@@ -68,12 +70,13 @@ void NodeDriver::Finish(Later later, bool read_on) {
   if (read_on) outside_.ReadOn();
 }
 
-bool NodeDriver::Congested() const {
-  return core_.overloaded() || queued_.bytes + writing_bytes_ > kMaxQueuedBytes;
+bool NodeDriver::Congested(bool for_bulk) const {
+  const size_t limit = for_bulk && Now() < commits_until_ ? kInlineBytes : kMaxQueuedBytes;
+  return core_.overloaded() || queued_.bytes + writing_bytes_ > limit;
 }
 
 bool NodeDriver::MayReadOn() {
-  return held_back_ && !Congested() && std::exchange(held_back_, false);
+  return held_back_ && !Congested(/*for_bulk=*/true) && std::exchange(held_back_, false);
 }
 
 void NodeDriver::Step(const NodeInput& input) {
@@ -94,8 +97,14 @@ bool NodeDriver::StepDrained(std::span<const NodeInput> inputs) {
   bool congested = false;
   {
     absl::MutexLock lock(&mutex_);
+    const size_t before = queued_.bytes;
     for (const NodeInput& input : inputs) StepLocked(input, later);
-    congested = Congested();
+    const size_t added = queued_.bytes - before;
+    const auto* frame = added == 0 ? nullptr : std::get_if<RequestReceived>(&inputs.front());
+    const bool is_bulk = frame != nullptr && added > kInlineBytes;
+    if (is_bulk) bulk_stream_ = frame->conn;
+    if (frame != nullptr && frame->conn != bulk_stream_) commits_until_ = Now() + kCommitsLinger;
+    congested = Congested(is_bulk);
     held_back_ |= congested;
   }
   Finish(std::move(later), /*read_on=*/false);
@@ -181,13 +190,14 @@ void NodeDriver::WriteGroup() {
   bool read_on = false;
   {
     absl::MutexLock lock(&mutex_);
-    NoteWrite(Now() - began);
+    const Duration took = Now() - began;
+    NoteWrite(took);
     if (group.bytes <= kTimedBytes) recent_.Ended(Now());
     for (size_t i = 0; i < stored.size(); ++i) {
       const auto& [ticket, batch] = group.persists[i];
       NoteVerdict(batch, stored[i].ok());
       if (stored[i].ok()) {
-        StepLocked(Persisted{ticket}, later);
+        StepLocked(Persisted{ticket}, later, took);
       } else {
         StepLocked(NotPersisted{ticket}, later);
       }

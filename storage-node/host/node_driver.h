@@ -10,6 +10,9 @@
 // time, a read does not wait for an fsync, and a disk that stalls again does not make the whole
 // node silent. Either way one group is written at a time, in the order of tickets, and everything
 // that arrived meanwhile is the next group.
+//
+// So a commit waits for all that is queued. While other streams commit, a stream of bulk data is
+// therefore read one frame at a time, each after the last has been written.
 #pragma once
 
 #include <functional>
@@ -92,7 +95,9 @@ class NodeDriver {
   // Effects that are carried out after the lock is released.
   using Later = std::vector<NodeEffect>;
 
-  void StepLocked(const NodeInput& input, Later& later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // `write_time`: of the write whose end the input reports.
+  void StepLocked(const NodeInput& input, Later& later, Duration write_time = {})
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WriteGroup() ABSL_LOCKS_EXCLUDED(mutex_);
   std::vector<absl::Status> WriteToDisk(const Group& group);
   void NoteVerdict(const StoreBatch& batch, bool stored) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -102,7 +107,8 @@ class NodeDriver {
   void AskDisk() ABSL_LOCKS_EXCLUDED(mutex_);
   void NoteWrite(Duration took) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunWriter();
-  bool Congested() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // `for_bulk`: for a stream whose last frame was large.
+  bool Congested(bool for_bulk) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayReadOn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Finish(Later later, bool read_on);
   static Instant Now();
@@ -123,6 +129,9 @@ class NodeDriver {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   RecentWrites recent_ ABSL_GUARDED_BY(mutex_);
   Instant log_came_at_ ABSL_GUARDED_BY(mutex_);
+  ConnId bulk_stream_ ABSL_GUARDED_BY(mutex_);  // the last that sent a large frame
+  Instant commits_until_
+      ABSL_GUARDED_BY(mutex_);  // until then, small frames of others are expected
   Instant disk_slow_until_ ABSL_GUARDED_BY(mutex_);
   NodeCore::Effects effects_ ABSL_GUARDED_BY(mutex_);  // of the step under way; kept for its memory
   std::thread writer_;

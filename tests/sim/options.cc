@@ -66,6 +66,9 @@ void DrawCompute(Draws& draws, SimOptions& options) {
   writer.member_queue_limit_bytes = draws.Between(3 << 10, 64 << 10);
   writer.resend_after = draws.Micros(30'000, 500'000);
   writer.announce_after = draws.Micros(1000, 10'000);
+  // The simulated round trips are around the default. Every seventh seed overlaps whenever it may; no
+  // other variant is chosen by that remainder.
+  writer.pipeline_above = options.seed % 7 == 2 ? Duration() : Duration::Seconds(60);
   options.load.clients = static_cast<int>(draws.Between(1, 8));
   // Most runs leave the cores time to idle between commits: other things happen then.
   options.load.think = draws.OneIn(4) ? draws.Micros(5'000, 60'000) : draws.Micros(60'000, 400'000);
@@ -393,9 +396,10 @@ std::string SimOptions::Describe() const {
       "/1000 corrupted=", fabric.corrupted_per_mille, "/1000\n");
   absl::StrAppend(&text, "lal=", lal, " boxcar=", writer.boxcar_target_bytes,
                   " in_flight=", writer.in_flight_limit_bytes, " retain=", writer.retain_bytes,
-                  " clients=", load.clients, " think=", load.think.millis(),
-                  "ms pages=", load.pages, " largest_mtr=", load.largest_mtr,
-                  " images=", load.images_per_mille, "/1000 truncates=", load.truncates_per_mille,
+                  writer.pipeline_above == Duration() ? " overlaps" : "", " clients=", load.clients,
+                  " think=", load.think.millis(), "ms pages=", load.pages,
+                  " largest_mtr=", load.largest_mtr, " images=", load.images_per_mille,
+                  "/1000 truncates=", load.truncates_per_mille,
                   "/1000 clears=", load.clears_per_mille, "/1000 in_line=", load.in_line,
                   " cache=", cache_pages, has_cache_file ? " pages+file" : " pages",
                   " retention=", retention.window_ms, "ms/", retention.log_bytes,

@@ -259,7 +259,12 @@ void SimNode::StartWrite() {
   for (const Persist& persist : writing_) batches.push_back(&persist.batch);
   const absl::Status status = Writable().Write(batches, Durability::kOrdered);
   around_.OnWritten(index_);
-  process_.After(Jittered(speed_.sync), [this, status] { EndWrite(status); });
+  const Duration takes = Jittered(speed_.sync);
+  process_.After(takes, [this, status, takes] {
+    write_time_ = takes;
+    EndWrite(status);
+    write_time_ = Duration();
+  });
 }
 
 void SimNode::EndWrite(const absl::Status& status) {
@@ -286,6 +291,7 @@ void SimNode::EndWrite(const absl::Status& status) {
 
 void SimNode::Carry(Reply reply) {
   auto* const ack = std::get_if<quorum::Ack>(&reply.answer);
+  if (ack != nullptr) ack->write_time = write_time_;
   if (ack != nullptr && disk_->full()) ack->space = {0, quorum::ReserveOfFileSystem(0)};
   around_.OnReply(index_, std::move(reply));
 }

@@ -170,6 +170,7 @@ class SimNode {
   uint64_t next_call_ = uint64_t{1} << 62;     // beyond those of the fabric
   std::deque<storage_node::Persist> waiting_;  // not yet given to the disk
   std::vector<storage_node::Persist> writing_;
+  Duration write_time_;       // of the write whose end the core is being told; otherwise zero
   std::set<Ticket> refills_;  // among those two
   Instant tick_at_ = Instant::Never();
   // The coalescing under way: its writes, one after the other, so that a crash may fall between.

@@ -240,11 +240,12 @@ TEST(RepairCodec, APartKeepsItsGenerationAndRecordImages) {
   EXPECT_TRUE(got.versions.at(0).version.is_record);
 }
 
-TEST(RepairCodec, AnAckKeepsItsDiskSpace) {
-  const quorum::SegmentAnswer sent = quorum::Ack{{}, Lsn(1), {2048, 1024}};
+TEST(RepairCodec, AnAckKeepsItsDiskSpaceAndWriteTime) {
+  const quorum::SegmentAnswer sent = quorum::Ack{{}, Lsn(1), {2048, 1024}, Duration::Micros(70)};
   const auto got = std::get<quorum::Ack>(FromWire(WireOf<v1::SegmentAnswer>(sent)).value());
   EXPECT_EQ(got.space.free_bytes, 2048U);
   EXPECT_EQ(got.space.reserve_bytes, 1024U);
+  EXPECT_EQ(got.write_time, Duration::Micros(70));
 }
 
 TEST(RepairCodec, AnInstallThatCannotBeIsRefused) {

@@ -104,6 +104,53 @@ TEST(VolumeWriter, BoxcarLeavesAtOnceWhenIdleAndFillsWhileOneIsInFlight) {
   EXPECT_EQ(moved->vdl, Lsn(1901));
 }
 
+// Rounds of 2.6 ms, of which the nodes say that they wrote for so long.
+void MeasureRounds(WriterWorld& world, Duration write_time) {
+  for (int round = 0; round < 10; ++round) {
+    world.now = world.now + Duration::Micros(2600);  // no closed loop
+    world.Touch({1});
+    world.now = world.now + Duration::Micros(2600);
+    for (auto& [name, node] : world.nodes) {
+      world.Handle(name);
+      std::get<Ack>(node.answers.back()).write_time = write_time;
+      world.Hear(name);
+    }
+  }
+}
+
+TEST(VolumeWriter, OnALongNetworkABoxcarFollowsOneThatIsInFlight) {
+  WriterWorld world;
+  world.BeginAll();
+  MeasureRounds(world, Duration::Micros(600));
+  const Lsn before = world.writer.vdl();
+  EXPECT_THAT(Boxcars(world.Touch({1})), SizeIs(6));
+  for (size_t in_flight = 1; in_flight < 8; ++in_flight) {
+    EXPECT_THAT(Boxcars(world.Touch({2})), IsEmpty());
+    EXPECT_THAT(Boxcars(world.Tick(Duration::Micros(599))), IsEmpty());
+    EXPECT_EQ(world.writer.NextDeadline(), world.now + Duration::Micros(1));
+    EXPECT_THAT(Boxcars(world.Tick(Duration::Micros(1))), SizeIs(6));
+  }
+  world.Touch({3});
+  EXPECT_THAT(Boxcars(world.Tick(Duration::Millis(100))), IsEmpty()) << "eight are in flight";
+  EXPECT_EQ(world.writer.vdl(), before);
+  world.DeliverAll();
+  world.Tick(Duration::Millis(100));
+  world.DeliverAll();
+  EXPECT_EQ(world.writer.vdl(), world.writer.last_issued());
+}
+
+// A node of 0.3.0 reports no time.
+TEST(VolumeWriter, BoxcarsDoNotOverlapOnASlowOrUnknownDisk) {
+  for (const Duration write_time : {Duration::Micros(2400), Duration()}) {
+    WriterWorld world;
+    world.BeginAll();
+    MeasureRounds(world, write_time);
+    EXPECT_THAT(Boxcars(world.Touch({1})), SizeIs(6));
+    world.Touch({2});
+    EXPECT_THAT(Boxcars(world.Tick(Duration::Millis(100))), IsEmpty());
+  }
+}
+
 TEST(VolumeWriter, PacedAtTheSecondAckSendsSoonerAndIsDurableAtTheFourth) {
   WriterOptions options;
   options.pace_at_ack = 2;
