@@ -16,6 +16,8 @@
 namespace hexad::compute {
 namespace {
 
+// Another volume's commit may wait for a node to write one frame (storage-node/host/node_driver.h).
+constexpr size_t kWriterFrameBytes = proto::kFullFrameBytes / 2;
 constexpr char kLogMethod[] = "/hexad.v1.SegmentService/Log";
 // A stream that has ended, or a refusal that nobody asked for, is seen twice so much later at most.
 constexpr Duration kLookAtPause = Duration::Millis(20);
@@ -310,7 +312,7 @@ bool StorageLink::NextFrame(grpc::ByteBuffer& frame) {
   {
     const absl::MutexLock lock(&mutex_);
     size_t bytes = 0;
-    while (!unsent_.empty() && bytes < proto::kFullFrameBytes &&
+    while (!unsent_.empty() && bytes < kWriterFrameBytes &&
            batch.size() < proto::kMaxFrameEntries) {
       bytes += proto::RoughBytes(unsent_.front());
       owed_.Sent(unsent_.front());

@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kInlineBytes = 64 * 1024;
 // Received and not yet on the disk: above this, streams are held back.
 constexpr size_t kMaxQueuedBytes = 8 << 20;
+// Bulk data may queue ahead of a commit until it takes about as long as the fsync: at 100 MB/s.
+constexpr size_t kBulkBytesPerMicro = 100;
 constexpr Duration kCommitsLinger = Duration::Seconds(1);
 // Larger writes, such as a fill's, take long on any disk: they would make it look slow.
 constexpr size_t kTimedBytes = 256 * 1024;
@@ -70,13 +72,23 @@ void NodeDriver::Finish(Later later, bool read_on) {
   if (read_on) outside_.ReadOn();
 }
 
-bool NodeDriver::Congested(bool for_bulk) const {
-  const size_t limit = for_bulk && Now() < commits_until_ ? kInlineBytes : kMaxQueuedBytes;
-  return core_.overloaded() || queued_.bytes + writing_bytes_ > limit;
+bool NodeDriver::YieldsToCommits(ConnId stream, size_t bytes) {
+  if (bytes <= kInlineBytes) {
+    if (stream != bulk_stream_) commits_until_ = Now() + kCommitsLinger;
+    return false;
+  }
+  bulk_stream_ = stream;
+  const auto allowed = static_cast<size_t>(small_write_.micros()) * kBulkBytesPerMicro;
+  return Now() < commits_until_ && queued_.bytes + writing_bytes_ > allowed;
+}
+
+bool NodeDriver::Congested() const {
+  return core_.overloaded() || queued_.bytes + writing_bytes_ > kMaxQueuedBytes;
 }
 
 bool NodeDriver::MayReadOn() {
-  return held_back_ && !Congested(/*for_bulk=*/true) && std::exchange(held_back_, false);
+  return held_back_ && written_ >= read_on_after_ && !Congested() &&
+         std::exchange(held_back_, false);
 }
 
 void NodeDriver::Step(const NodeInput& input) {
@@ -101,10 +113,9 @@ bool NodeDriver::StepDrained(std::span<const NodeInput> inputs) {
     for (const NodeInput& input : inputs) StepLocked(input, later);
     const size_t added = queued_.bytes - before;
     const auto* frame = added == 0 ? nullptr : std::get_if<RequestReceived>(&inputs.front());
-    const bool is_bulk = frame != nullptr && added > kInlineBytes;
-    if (is_bulk) bulk_stream_ = frame->conn;
-    if (frame != nullptr && frame->conn != bulk_stream_) commits_until_ = Now() + kCommitsLinger;
-    congested = Congested(is_bulk);
+    const bool yields = frame != nullptr && YieldsToCommits(frame->conn, added);
+    if (yields) read_on_after_ = queued_.persists.back().ticket;
+    congested = yields || Congested();
     held_back_ |= congested;
   }
   Finish(std::move(later), /*read_on=*/false);
@@ -192,6 +203,8 @@ void NodeDriver::WriteGroup() {
     absl::MutexLock lock(&mutex_);
     const Duration took = Now() - began;
     NoteWrite(took);
+    if (group.bytes <= kInlineBytes) small_write_ = took;
+    written_ = group.persists.back().ticket;
     if (group.bytes <= kTimedBytes) recent_.Ended(Now());
     for (size_t i = 0; i < stored.size(); ++i) {
       const auto& [ticket, batch] = group.persists[i];

@@ -12,7 +12,8 @@
 // that arrived meanwhile is the next group.
 //
 // So a commit waits for all that is queued. While other streams commit, a stream of bulk data is
-// therefore read one frame at a time, each after the last has been written.
+// therefore read one frame at a time, each after the last has been written. A disk with slow fsyncs
+// takes several, or it would fall behind its peers.
 #pragma once
 
 #include <functional>
@@ -107,8 +108,9 @@ class NodeDriver {
   void AskDisk() ABSL_LOCKS_EXCLUDED(mutex_);
   void NoteWrite(Duration took) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunWriter();
-  // `for_bulk`: for a stream whose last frame was large.
-  bool Congested(bool for_bulk) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Must the stream wait until its frame of so many bytes of log is written?
+  bool YieldsToCommits(ConnId stream, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool Congested() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayReadOn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Finish(Later later, bool read_on);
   static Instant Now();
@@ -131,7 +133,10 @@ class NodeDriver {
   Instant log_came_at_ ABSL_GUARDED_BY(mutex_);
   ConnId bulk_stream_ ABSL_GUARDED_BY(mutex_);  // the last that sent a large frame
   Instant commits_until_
-      ABSL_GUARDED_BY(mutex_);  // until then, small frames of others are expected
+      ABSL_GUARDED_BY(mutex_);                    // until then, small frames of others are expected
+  Duration small_write_ ABSL_GUARDED_BY(mutex_);  // how long the last small group took
+  Ticket written_ ABSL_GUARDED_BY(mutex_);        // the last one
+  Ticket read_on_after_ ABSL_GUARDED_BY(mutex_);  // the end of the last frame that yielded
   Instant disk_slow_until_ ABSL_GUARDED_BY(mutex_);
   NodeCore::Effects effects_ ABSL_GUARDED_BY(mutex_);  // of the step under way; kept for its memory
   std::thread writer_;

@@ -10,6 +10,7 @@
 
 #include "storage-node/store/memory_segment_store.h"
 #include "tests/unit/eventually.h"
+#include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -72,7 +73,7 @@ class NodeDriverTest : public ::testing::Test, public NodeDriver::Outside {
     answers_ += static_cast<int>(effects.size());
   }
   void ReadNext() override {}
-  void ReadOn() override {}
+  void ReadOn() override { ++resumed_; }
   void DiskRefuses(const absl::Status&) override {}
   [[noreturn]] void FailStop(const absl::Status& status) override {
     ADD_FAILURE() << status;
@@ -86,6 +87,7 @@ class NodeDriverTest : public ::testing::Test, public NodeDriver::Outside {
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<NodeDriver> driver_;
   uint64_t calls_ = 0;
+  std::atomic<int> resumed_ = 0;
   absl::Mutex mutex_;
   int answers_ ABSL_GUARDED_BY(mutex_) = 0;
 };
@@ -98,6 +100,33 @@ TEST_F(NodeDriverTest, ASmallGroupIsWrittenWithoutAnotherThread) {
     in_a_row = WriteThatTakes(0) == std::this_thread::get_id() ? in_a_row + 1 : 0;
     return in_a_row == 100;
   }));
+}
+
+TEST_F(NodeDriverTest, BulkDataIsReadFrameByFrameOnlyWhileAnotherStreamCommits) {
+  NodeUnderTest node;
+  ASSERT_TRUE(node.Start().ok());
+  node.Open();
+  NodeDriver driver(*node.core, node.store, metrics_, *this);
+  Lsn last;
+  const auto may_read_on = [&](uint64_t stream, int records) {
+    const quorum::Boxcar boxcar = node.Box(Epoch(1), last.Next(), records, last);
+    last = boxcar.header.last_lsn;
+    const std::vector<NodeInput> frame = {RequestReceived{ConnId(stream), node.Append(boxcar)}};
+    return driver.StepDrained(frame);
+  };
+  constexpr int kBulk = 2000;
+  EXPECT_TRUE(may_read_on(1, kBulk));
+  EXPECT_TRUE(may_read_on(1, 1));
+  EXPECT_TRUE(may_read_on(1, kBulk)) << "its own commits do not count";
+  // Commits count for a second, which a stalled machine may miss.
+  bool is_held = false;
+  for (int attempt = 0; attempt < 5 && !is_held; ++attempt) {
+    EXPECT_TRUE(may_read_on(2, 1));
+    is_held = !may_read_on(1, kBulk);
+  }
+  ASSERT_TRUE(is_held);
+  driver.PersistDrained(/*reads_about=*/false);
+  EXPECT_TRUE(unit::Eventually([&] { return resumed_ == 1; }));
 }
 
 TEST_F(NodeDriverTest, ADiskThatWasSlowIsLeftToTheWriterThread) {
