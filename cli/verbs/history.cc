@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 
@@ -37,7 +38,7 @@ nlohmann::ordered_json VolumeJson(const control::ClusterStatus& cluster, uint64_
   return volume->name;
 }
 
-nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterStatus& cluster) {
+nlohmann::ordered_json EpochJson(const EpochNode& node, const control::ClusterStatus& cluster) {
   nlohmann::ordered_json json{{"epoch", node.epoch},
                               {"volume", VolumeJson(cluster, node.timeline)},
                               {"how", NameOf(node.how)},
@@ -50,9 +51,20 @@ nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterSta
                               {"visible", node.visible_to.has_value()}};
   if (node.visible_to.has_value()) json["visible_to"] = *node.visible_to;
   if (node.left_by > 0) json["left_by"] = node.left_by;
-  json["children"] = nlohmann::ordered_json::array();
-  for (const EpochNode& child : node.children) json["children"].push_back(NodeJson(child, cluster));
   return json;
+}
+
+// A list, because a tree would nest deeper with each restart.
+nlohmann::ordered_json EpochsJson(const EpochNode& root, const control::ClusterStatus& cluster) {
+  nlohmann::ordered_json epochs = nlohmann::ordered_json::array();
+  std::map<const EpochNode*, uint32_t> parents;
+  ForEach(root, [&](const EpochNode& node) {
+    for (const EpochNode& child : node.children) parents[&child] = node.epoch;
+    epochs.push_back(EpochJson(node, cluster));
+    epochs.back()["parent"] = nullptr;
+    if (&node != &root) epochs.back()["parent"] = parents.at(&node);
+  });
+  return epochs;
 }
 
 nlohmann::ordered_json ClonesJson(control::VolumeView& view,
@@ -111,7 +123,7 @@ void PrintJson(const Session& session, launcher::Launcher& launcher, control::Vo
                  {"retention_log_bytes", history.retention_log_bytes()},
                  {"clones", ClonesJson(view, cluster)},
                  {"branches", BranchesJson(dated.branches)},
-                 {"tree", NodeJson(dated.root, cluster)}});
+                 {"epochs", EpochsJson(dated.root, cluster)}});
 }
 
 absl::Status WriteSvg(const std::string& file, const EpochNode& root, const std::string& volume) {

@@ -178,11 +178,12 @@ TEST_F(Commands, AClonesEpochEndsWhenItsNextOneBegins) {
   ASSERT_NO_FATAL_FAILURE(write_and_backtrack("parent"));
   ASSERT_EQ(Run({"clone", "parent", "child"}).exit_code, 0);
   ASSERT_NO_FATAL_FAILURE(write_and_backtrack("child"));
+  const nlohmann::json epochs = Run({"history", "child", "--json"}).Json().at("epochs");
+  EXPECT_TRUE(epochs.front().at("parent").is_null());
+  const nlohmann::json& last = epochs.back();
   nlohmann::json before;
-  nlohmann::json last = Run({"history", "child", "--json"}).Json().at("tree");
-  while (!last.at("children").empty()) {
-    before = last;
-    last = before.at("children").back();
+  for (const nlohmann::json& epoch : epochs) {
+    if (epoch.at("epoch") == last.at("parent")) before = epoch;
   }
   EXPECT_TRUE(before.at("ended_time").is_string()) << before;
   EXPECT_EQ(before.at("ended_time"), last.at("began_time"));

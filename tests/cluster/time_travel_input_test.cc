@@ -89,8 +89,7 @@ TEST_F(TimeTravelInput, WhatLiesBeforeTheFirstCommitOrIsYetToCome) {
 }
 
 TEST_F(TimeTravelInput, WhenAnEpochBeganItsFirstCommitWasYetToCome) {
-  nlohmann::json epoch = cluster_->Run({"history", "main", "--json"}).Json()["tree"];
-  while (!epoch["children"].empty()) epoch = nlohmann::json(epoch["children"].back());
+  nlohmann::json epoch = cluster_->Run({"history", "main", "--json"}).Json()["epochs"].back();
   const Outcome page = cluster_->Run({"page", "main", "0", "--at", epoch["began_time"]});
   EXPECT_THAT(page.out, HasSubstr("text 4")) << epoch << page.Said();
 }

@@ -69,9 +69,7 @@ class Server(unittest.TestCase):
         made = json.loads(self.cluster.run("clone", "main", "told", "--json"))
         history = json.loads(self.cluster.run("history", "main", "--json"))
         self.assertIn({"name": "told", "forked_at": made["forked_at"], "forked_at_time": made["time"]}, history["clones"])
-        epoch = history["tree"]
-        while epoch["children"]:
-            epoch = epoch["children"][-1]
+        epoch = history["epochs"][-1]
         self.assertRegex(epoch["began_time"], r"^\d{4}-\d\d-\d\dT")
         self.assertIsNone(epoch["ended_time"])
 
