@@ -159,6 +159,14 @@ TEST_F(Backtracked, ABranchThatIsNotWholeHereHoldsTheCoalescer) {
   EXPECT_EQ(log.PlanCoalesce()->up_to, Lsn(2002));
 }
 
+TEST_F(Backtracked, TheFloorStopsWhereAKeptBranchLeavesTheHead) {
+  TimelineLog log = With(second);
+  LoadBranch(log);
+  LoadHead(log);
+  log.HearPgmrpl(Lsn(7));
+  EXPECT_EQ(log.PlanCoalesce()->floor, Lsn(4));
+}
+
 // Found by the simulator: a segment that was away lacked the end of a branch that every peer had
 // let go of since, waited for it for ever, and its floor waited for its coalescer.
 TEST_F(Backtracked, ABranchThatIsOverAtTheFloorThatMayBeNeedNotBeWhole) {
