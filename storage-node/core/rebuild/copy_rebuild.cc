@@ -151,11 +151,14 @@ void CopyRebuild::CatchUp(FillSite& site) {
 
 absl::Status CopyRebuild::AfterFailedCatchUp(FillSite& site, absl::Status why) {
   SegmentTimeline& own = site.At(wanted_.id);
-  if (!absl::IsOutOfRange(why) || own.log.whole_below().IsNone()) return why;
+  // A peer whose log is damaged cannot supply it either.
+  const bool is_unusable = absl::IsDataLoss(why) || absl::IsInvalidArgument(why);
+  if (!(absl::IsOutOfRange(why) || is_unusable) || own.log.whole_below().IsNone()) return why;
   if (wanted_.holders.front().mark.up_to > own.log.coalesced()) {
     next_ = Next::kPrepare;
     return absl::OkStatus();
   }
+  if (is_unusable) return why;
   const size_t peers = site.timelines().config().membership.copies() - 1;
   if (static_cast<size_t>(survey_.answered.size()) >= peers) {
     own.condition.lost_boxcar = own.log.whole_below();

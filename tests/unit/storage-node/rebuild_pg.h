@@ -120,6 +120,12 @@ class RebuildPg : public testing::Test {
     if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
     quorum::FillAnswer answer = Serve(node(peer), std::get<ServeFill>(effect).plan);
     auto* part = std::get_if<quorum::FillPart>(&answer);
+    const bool asks_for_log = std::holds_alternative<quorum::AskLog>(ask.ask.what);
+    if (asks_for_log && has_damaged_log_.contains(peer)) {
+      quorum::FillPart damaged;
+      damaged.boxcars = {BytesRef::Own("no boxcar")};
+      return damaged;
+    }
     if (part != nullptr && part->boxcars.size() > boxcars_per_part_) {
       part->boxcars.resize(boxcars_per_part_);
       part->more = true;
@@ -211,6 +217,7 @@ class RebuildPg : public testing::Test {
   std::vector<TimelineId> ordered_ = {kParent};
   std::deque<NodeEffect> effects_;
   size_t boxcars_per_part_ = SIZE_MAX;
+  std::set<int> has_damaged_log_;
   int page_requests_ = 0;
   int writes_ = 0;
 

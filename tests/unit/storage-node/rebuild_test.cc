@@ -104,6 +104,15 @@ TEST_F(RebuildTest, AFullDiskNeverMakesAStalledCopyServeAWrongPage) {
   ExpectPages(kParent, last_);
 }
 
+// Found by the simulator: only "every peer has deleted that log" led to a snapshot.
+TEST_F(RebuildTest, TakesASnapshotAlthoughOnePeersLogIsDamaged) {
+  CreateVolume();
+  FallBehind();
+  has_damaged_log_ = {1};
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  ExpectPages(kParent, last_);
+}
+
 TEST_F(RebuildTest, KeepsWhatTheWriterSendsMeanwhile) {
   CreateVolume();
   FallBehind();
