@@ -45,6 +45,8 @@ struct MemberStream {
   // ---- for the whole epoch
   bool exists = true;       // false: of a new PG, to be created first
   bool distrusted = false;  // never counted again in this epoch, nothing is sent to it
+  bool lost_log =
+      false;  // it reported less than `scl`: [beginning] and not counted until it has that again
   EpochId fenced_by;        // promised by it; Root() if nothing higher than this epoch was
   Lsn scl;                  // highest acknowledged in this epoch
   bool begun_once = false;  // it holds the epoch, durably
@@ -78,7 +80,7 @@ struct MemberStream {
       : node(member.node), az(member.az), incarnation(member.incarnation), exists(exists) {}
 
   bool fenced() const { return fenced_by > EpochId::Root(); }
-  bool trusted() const { return !distrusted && !stranger; }
+  bool trusted() const { return !distrusted && !stranger && !lost_log; }
   bool begun() const { return state == State::kBegun; }
   bool braked() const { return brake != Brake::kNone; }
   // Counts for "this PG can be written": overload passes by itself, a full disk does not.

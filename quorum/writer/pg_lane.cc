@@ -265,8 +265,10 @@ void PgLane::CheckInvariants() const {
               !member.begun());
     // Nothing waits to be sent to a segment that could take it.
     INVARIANT(!member.may_send() || member.next == queue_.end());
-    INVARIANT(member.state == MemberStream::State::kIdle ||
-              (member.up && member.counts && member.trusted() && !member.fenced()));
+    INVARIANT(
+        member.state == MemberStream::State::kIdle ||
+        (member.up && member.counts && !member.distrusted && !member.stranger && !member.fenced()));
+    INVARIANT(!member.lost_log || !member.begun());
     const Lsn counted = pgcl_.scls()[i];
     INVARIANT(member.trusted() ? counted <= member.scl : counted.IsNone());
     INVARIANT(retry_at_ <= member.retry_at);

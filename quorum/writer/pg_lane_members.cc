@@ -185,12 +185,17 @@ bool PgLane::OnBegun(int index, const Begun& begun, LaneTurn& turn) {
   MemberStream& member = members_[index];
   if (member.state == State::kCreating) return false;  // it has forgotten since
   if (member.state == State::kBeginning) {
-    // Same disk, same epoch, and less than it had fsynced: its disk has lost data, or lies.
+    // Same disk, same epoch, and less than it had fsynced: its disk has lost data, or lies. A writer
+    // may live for months, so it asks until gossip or a rebuild has brought that back.
     if (begun.scl < member.scl) {
-      Distrust(index,
-               absl::StrCat("SCL went back from ", member.scl.value(), " to ", begun.scl.value()));
+      member.lost_log = true;
+      member.trouble =
+          absl::StrCat("SCL went back from ", member.scl.value(), " to ", begun.scl.value());
+      pgcl_.Distrust(index);
+      RetryAt(member, turn.now + options_.resend_after);
       return false;
     }
+    if (std::exchange(member.lost_log, false)) member.trouble.clear();
     member.Start(queue_, begun.scl, turn.now);
     member.behind = false;  // the Install is ahead of all that is sent from now on
     members_.MarkChanged();

@@ -54,7 +54,7 @@ TEST(WriterTrust, UnknownIncarnationAcceptsTheFirstDiskOnly) {
   EXPECT_THAT(Sent<Begin>(world.Up("n1")), IsEmpty());
 }
 
-TEST(WriterTrust, SclThatWentBackIsNeverTrustedAgainInThisEpoch) {
+TEST(WriterTrust, SclThatWentBackIsNotTrustedWhileItLacksWhatItAcknowledged) {
   WriterOptions options;
   options.boxcar_target_bytes = 1;
   WriterWorld world(options);
@@ -77,6 +77,26 @@ TEST(WriterTrust, SclThatWentBackIsNeverTrustedAgainInThisEpoch) {
   EXPECT_EQ(world.writer.vdl(), Lsn(1902));
   world.Deliver("n5");
   EXPECT_EQ(world.writer.vdl(), Lsn(1903));
+}
+
+// Found by the simulator: the repaired copy stayed unused for as long as the writer lived.
+TEST(WriterTrust, SclThatWentBackCountsAgainOnceItIsRepaired) {
+  WriterWorld world;
+  world.BeginAll();
+  world.Touch({1});
+  world.DeliverAll();
+  const model::FakeSegment intact = world.SegmentAt("n1");
+  world.SegmentAt("n1").LoseDownTo(Lsn(900));
+  world.Up("n1");
+  world.Deliver("n1");
+  EXPECT_FALSE(StateOf(world, 0).trusted);
+  world.SegmentAt("n1") = intact;
+  world.Tick(WriterOptions().resend_after);
+  world.DeliverAll();
+  EXPECT_TRUE(StateOf(world, 0).trusted);
+  world.Touch({1});
+  for (const char* name : {"n1", "n2", "n3", "n4"}) world.Deliver(name);
+  EXPECT_EQ(world.writer.vdl(), Lsn(1902));
 }
 
 TEST(WriterTrust, LateAnswerOfTheSameConnectionIsNoReasonForDistrust) {
