@@ -8,8 +8,9 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
-  const auto response = servers::ParseConsoleResponse(bytes);
+  const auto response = hexad::servers::ParseConsoleResponse(bytes);
   // The client parses again after each read, so later bytes must not change a complete response.
-  if (response.has_value()) INVARIANT(servers::ParseConsoleResponse(bytes + bytes) == response);
+  if (response.has_value())
+    INVARIANT(hexad::servers::ParseConsoleResponse(bytes + bytes) == response);
   return 0;
 }
