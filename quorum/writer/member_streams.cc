@@ -46,6 +46,8 @@ std::vector<std::optional<int>> MemberStreams::Adopt(const Membership& before,
     // A member that lost data, or promised a higher epoch, is no better for a new membership.
     fresh.incarnation = old[*was].incarnation;
     fresh.distrusted = old[*was].distrusted;
+    fresh.lost_log = old[*was].lost_log;
+    if (fresh.lost_log) fresh.scl = old[*was].scl;
     fresh.fenced_by = old[*was].fenced_by;
     fresh.trouble = old[*was].trouble;
   }
