@@ -129,7 +129,8 @@ FusePlace PlaceOf(const Flags& flags, const OwnedCommand& command) {
 
 Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
   process::RaiseFileLimit();
-  const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
+  const size_t buffer_bytes = BufferBytes(OptionsWithCaches(flags.open).cache_bytes);
+  const process::FreedMemory freed_memory(static_cast<int>(buffer_bytes / 2));
   MountServer server;
   if (!flags.open.at.has_value()) {
     const absl::Status listening =
@@ -148,6 +149,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   }
 
   MountOptions options;
+  // One step of a truncate needs the leaves of up to 250,000 extents at once.
+  options.cache_bytes = std::max<size_t>(buffer_bytes, 16 << 20);
+  options.flush_bytes = buffer_bytes / 8;
+  options.most_bytes = buffer_bytes / 2 * 3;
   options.most_pages = flags.most_pages;
   options.use_reserve = flags.use_reserve;
   options.write_calls = WriteCallsOf;

@@ -144,11 +144,18 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
 
 }  // namespace
 
+size_t BufferBytes(size_t cache_bytes) {
+  return std::clamp<size_t>(cache_bytes / 8, 4 << 20, 32 << 20);
+}
+
 // The database and the kernel cache the same pages, and a host may have many mounts.
 OpenOptions OptionsWithCaches(const OpenSpec& spec) {
   OpenOptions options;
   options.cache_bytes = std::clamp<size_t>(process::MemoryLimit() / 64, 128 << 20, 1 << 30);
   ApplyCacheSettings(spec.cache, options);
+  const size_t buffer_bytes = BufferBytes(options.cache_bytes);
+  options.writer.in_flight_limit_bytes = options.writer.retain_bytes = buffer_bytes;
+  options.writer.member_queue_limit_bytes = buffer_bytes / 2;
   return options;
 }
 

@@ -40,6 +40,8 @@ absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec);
 
 absl::StatusOr<std::unique_ptr<Cluster>> ConnectForMount(const OpenSpec& spec);
 OpenOptions OptionsWithCaches(const OpenSpec& spec);
+// The unit of a mount's buffers, which together take up to ten times as much (docs/guides/caches.md).
+size_t BufferBytes(size_t cache_bytes);
 
 // Adds the volume's role to `ending`, if it is no longer the primary.
 absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending);
