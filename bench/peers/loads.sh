@@ -75,7 +75,7 @@ load_cell() {
   fi || fail "$2 with $3 clients on $1 gave no result"
 }
 
-own_client_cell() { "$programs/hexad-bench-peers" "$2" "$1" "$(on "$1" address)" "$rows" "$3" "$seconds" | sed 's/$/ 0/'; }
+own_client_cell() { "$programs/hexad-bench-peers" "$2" "$1" "$(on "$1" address)" "$rows" "$3" "$seconds" ${rate:+"$rate"} | sed 's/$/ 0/'; }
 
 # SYSTEM LOAD CLIENTS: one cell, as load clients system tps p50 p99 errors/s.
 load_measure() {
@@ -91,7 +91,7 @@ load_measure() {
 
 # sysbench gives one percentile; its histogram has them all (buckets of 1.6 %).
 sysbench_cell() {
-  sysbench_on "$1" "$2" run --threads="$3" --time="$seconds" --histogram=on --rand-seed=0 | awk '
+  sysbench_on "$1" "$2" run --threads="$3" --time="$seconds" ${rate:+"--rate=$rate"} --histogram=on --rand-seed=0 | awk '
     $2 ~ /^\|/ && $NF ~ /^[0-9]+$/ { ++buckets; limit[buckets] = $1; count[buckets] = $NF; all += $NF }
     $1 == "transactions:" { gsub(/\(/, ""); tps = $3 }
     /ignored errors:/ { gsub(/\(/, ""); errors = $4 }
@@ -106,7 +106,7 @@ pgbench_cell() {
   local system=$1 mode=${2#pgbench-} count=$3 address said
   address=($(on "$system" address))
   rm -f "$work"/pgbench_log.*
-  said=$(cd "$work" && PGSSLMODE=disable pgbench -n -M "$mode" -c "$count" -j 1 -T "$seconds" -l "${4:---file=$here/upsert.pgbench}" \
+  said=$(cd "$work" && PGSSLMODE=disable pgbench -n -M "$mode" -c "$count" -j 1 -T "$seconds" ${rate:+"--rate=$rate"} -l "${4:---file=$here/upsert.pgbench}" \
     -h "${address[0]}" -p "${address[1]}" -U bench main 2>&1) || fail "pgbench on $system: $said"
   printf '%s ' "$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' <<<"$said")"  # one line with what follows
   cut -d ' ' -f 3 "$work"/pgbench_log.* | sort -n | awk -v seconds="$seconds" '

@@ -8,6 +8,7 @@ rounds=2
 scale=50
 install=
 keep=
+rate=
 bytes=
 
 usage() {
@@ -22,6 +23,8 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
                           --seconds 10; TPC-B runs six times as long
   --scale N               of pgbench-init and real-size, in 100,000 rows ($scale)
   --clients "N ..."       connections at once ($clients)
+  --rate N                an open loop: N transactions a second arrive at random, and wait for a free connection.
+                          Latencies count from the arrival. Not for dqlite, DynamoDB, pgbench-init and real-size
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
                           dynamodb-hexad, dynalite (unsynced) and dynalite-hexad (syncing, on a mount), which run upsert and get,
@@ -81,6 +84,7 @@ take_value() {
     --systems) systems=$2 ;;
     --seconds) check_count "$@"; seconds=$2 ;;
     --rounds) check_count "$@"; rounds=$2 ;;
+    --rate) check_count "$@"; rate=$2 ;;
     --scale) check_count "$@"; scale=$2 ;;
     --distance) distance_us=$(microseconds "$@"); delayed=1 ;;
     --disk) disk_us=$(microseconds "$@"); delayed=1 ;;
@@ -102,7 +106,7 @@ read_options() {
   fi
   while (($#)); do
     case $1 in
-      --loads | --clients | --systems | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
+      --loads | --clients | --rate | --systems | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
         [[ $# -gt 1 && -n $2 && $2 != --* ]] || refuse "$1 needs a value" "bench/peers/run --help"
         take_value "$1" "$2"
         shift ;;
@@ -125,6 +129,8 @@ read_options() {
   done
   [[ -z $delayed || "$systems " != *"-floor "* ]] || refuse "the floor has no relay for --distance and --disk" "leave out the floor, or the delays"
   [[ -z $delayed || $systems != *dyna* ]] || refuse "the servers of DynamoDB take no --distance or --disk" "leave out the delays"
+  [[ -z $rate || ! "$systems $loads" =~ dqlite|dyna|pgbench-init|real-size ]] ||
+    refuse "--rate does not support ${BASH_REMATCH[0]}" "leave out one of them"
   [[ -z $bytes || $loads != *pgbench-init* ]] || refuse "--bytes does not support pgbench-init" "leave out one of them"
   [[ -z $bytes || $loads != *real-size* ]] || refuse "real-size always counts log bytes" "leave out --bytes"
   [[ -z $bytes || " $systems " == *"hexad "* ]] || refuse "--bytes counts the log of the system hexad, and of servers on it" "add hexad to --systems"

@@ -1,6 +1,7 @@
 # load clients system tps p50 p99 errors/s -> a row for each load and count of clients, medians over rounds.
 # A ratio is the median of the rounds' ratios: a machine that others share changes its speed from round to round.
-# `delays` is empty, or the run's distance and disk in us, as 500/1000; it chooses the aims.
+# `delays` is empty, or the run's distance and disk in us, as 500/1000; it chooses the aims. With a `rate`, the ratios
+# are of p50, because every system that keeps up has the same throughput.
 function sort(list, n,   i, j, swap) {
   for (i = 2; i <= n; ++i)
     for (j = i; j > 1 && list[j] + 0 < list[j - 1] + 0; --j) { swap = list[j]; list[j] = list[j - 1]; list[j - 1] = swap }
@@ -14,8 +15,8 @@ function median(cell, field,   list, n) {
 # With the range of the middle half of the rounds, and the aim.
 function ratio(row, pair,   of, over, under, n, i, quarter, text) {
   split(pair, of, "/")
-  n = split(values[row SUBSEP of[1], 4], over, " ")
-  if (n == 0 || n != split(values[row SUBSEP of[2], 4], under, " ")) return "-"
+  n = split(values[row SUBSEP of[1], rate ? 5 : 4], over, " ")
+  if (n == 0 || n != split(values[row SUBSEP of[2], rate ? 5 : 4], under, " ")) return "-"
   for (i = 1; i <= n; ++i) over[i] /= under[i]
   sort(over, n)
   text = sprintf("%.2f", middle(over, n))
@@ -23,7 +24,7 @@ function ratio(row, pair,   of, over, under, n, i, quarter, text) {
   return sprintf("%s (%.2f to %.2f)%s", text, over[1 + quarter], over[n - quarter], verdict(row, pair, text + 0))
 }
 function verdict(row, pair, reached) {
-  if (!((pair, row) in aims)) return ""
+  if (rate || !((pair, row) in aims)) return ""
   return "  aim " aims[pair, row] (reached < aims[pair, row] ? ": missed" : "")
 }
 function aim_at(pair, load, one, sixteen, sixty_four) {
@@ -84,7 +85,7 @@ END {
   for (p = 1; p <= pairs; ++p) {
     split(pair[p], of, "/")
     if (!(of[1] in known) || !(of[2] in known)) continue
-    printf "\ntps of %s over %s, round by round: median (middle half)\n", of[1], of[2]
+    printf "\n%s of %s over %s, round by round: median (middle half)\n", rate ? "p50" : "tps", of[1], of[2]
     for (i = 1; i <= count; ++i) {
       split(order[i], names, SUBSEP)
       printf "  %-22s %7s %s\n", names[1], names[2], ratio(order[i], pair[p])

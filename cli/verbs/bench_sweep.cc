@@ -59,7 +59,8 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
 
 void AddBenchSweep(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "sweep", "Compare write quorums under faults on a temporary cluster (3 to 5 minutes)");
+      "sweep",
+      "Measure commits by quorum, fault and round trip on a temporary cluster (5 minutes)");
   verb->fallthrough();
   auto flags = std::make_shared<SweepFlags>();
   verb->add_option("--distance", flags->distance, "One-way delay between zones, such as 0.5ms");

@@ -137,6 +137,11 @@ TEST_F(Sweep, MeasuresEveryCellAtADistanceAndLeavesNothing) {
   EXPECT_EQ(json.at("timeline").at("marks").size(), 4u);
   EXPECT_FALSE(json.at("offered_load").empty());
   EXPECT_EQ(json.at("recovery").size(), 3u);
+  ASSERT_EQ(json.at("latency").size(), 18u);
+  EXPECT_EQ(json.at("latency").at(6).at("round_trip_us"), 5'000);
+  EXPECT_GE(json.at("latency").at(6).at("p50_us"), 4'900) << "within the histogram's precision";
+  EXPECT_TRUE(json.at("latency").at(6).at("neighbour_mb_per_s").is_null());
+  EXPECT_GT(json.at("latency").at(17).at("neighbour_mb_per_s"), 0);
 }
 
 class InterruptedSweep : public Sweep, public testing::WithParamInterface<int> {};

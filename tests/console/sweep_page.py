@@ -9,7 +9,7 @@ import unittest
 from harness import browser
 
 ADDRESS = f"file://{sys.argv[1]}"
-GRAPHS = ("headline", "other-faults", "acks", "fourths", "timeline", "offered-load", "recovery", "shipping")
+GRAPHS = ("latency", "headline", "other-faults", "acks", "fourths", "timeline", "offered-load", "recovery", "shipping")
 
 
 class SweepPage(unittest.TestCase):

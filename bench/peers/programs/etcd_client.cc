@@ -2,8 +2,10 @@
 
 #include <grpcpp/generic/generic_stub.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -45,14 +47,19 @@ class EtcdStore : public Store {
     call.reader->Finish(&call.answer, &call.status, &call);
   }
 
-  absl::StatusOr<int> AwaitOne() override {
-    const Call& call = NextAnswered();
-    const int client = call.client;
-    const grpc::Status status = call.status;
-    calls_.erase(client);
-    if (status.ok()) return client;
-    return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
-                        absl::StrCat("a put failed: ", status.error_message()));
+  absl::StatusOr<int> AwaitOne() override { return End(NextAnswered()); }
+
+  // gRPC rounds a deadline up to a millisecond, which would delay arrivals. So this polls.
+  absl::StatusOr<std::optional<int>> AwaitOneUntil(Clock::time_point deadline) override {
+    constexpr std::chrono::microseconds kPollEvery{50};
+    void* tag = nullptr;
+    bool finished = false;
+    while (queue_.AsyncNext(&tag, &finished, gpr_time_0(GPR_CLOCK_MONOTONIC)) !=
+           grpc::CompletionQueue::GOT_EVENT) {
+      if (Clock::now() >= deadline) return std::optional<int>();
+      std::this_thread::sleep_until(std::min(deadline, Clock::now() + kPollEvery));
+    }
+    return End(*static_cast<const Call*>(tag));
   }
 
  private:
@@ -63,6 +70,15 @@ class EtcdStore : public Store {
     grpc::ByteBuffer answer;
     grpc::Status status;
   };
+
+  absl::StatusOr<int> End(const Call& call) {
+    const int client = call.client;
+    const grpc::Status status = call.status;
+    calls_.erase(client);
+    if (status.ok()) return client;
+    return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
+                        absl::StrCat("a put failed: ", status.error_message()));
+  }
 
   const Call& NextAnswered() {
     void* tag = nullptr;

@@ -18,7 +18,7 @@ using Words = std::vector<std::string>;
 
 constexpr int kFillingClients = 64;
 constexpr char kUsage[] = R"(usage (bench/peers/run calls this program; numbers are above 0):
-  upsert SYSTEM ADDRESS KEYS CLIENTS SECONDS        prints upserts a second, p50 and p99 in ms
+  upsert SYSTEM ADDRESS KEYS CLIENTS SECONDS [RATE] prints upserts a second, p50 and p99 in ms
   get SYSTEM ADDRESS KEYS CLIENTS SECONDS           the same for DynamoDB's GetItem
   fill SYSTEM ADDRESS KEYS                          writes every key once
   dqlite-voter LEADER ID ADDRESS                    adds a voting member
@@ -51,7 +51,7 @@ absl::Status Upsert(const Words& words) {
   UpsertLoad load;
   int seconds = 0;
   if (!Positive(words[3], load.keys) || !Positive(words[4], load.clients) ||
-      !Positive(words[5], seconds)) {
+      !Positive(words[5], seconds) || (words.size() > 6 && !Positive(words[6], load.per_second))) {
     return Usage();
   }
   load.duration = std::chrono::seconds(seconds);
@@ -74,7 +74,7 @@ absl::Status Run(const Words& words) {
   const auto is = [&](const char* verb, size_t arguments) {
     return words.size() == arguments + 1 && words[0] == verb;
   };
-  if (is("upsert", 5) || is("get", 5)) return Upsert(words);
+  if (is("upsert", 5) || is("upsert", 6) || is("get", 5)) return Upsert(words);
   if (is("fill", 3)) return Fill(words);
   if (int id = 0; is("dqlite-voter", 3) && Positive(words[2], id)) {
     return AddDqliteVoter(words[1], static_cast<uint64_t>(id), words[3]);

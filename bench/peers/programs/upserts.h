@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -19,12 +20,18 @@ class Store {
   // Waits until an upsert is acknowledged and returns its client, or the error of one that failed.
   // REQUIRES: an upsert is under way.
   virtual absl::StatusOr<int> AwaitOne() = 0;
+  // The same, but nothing at the deadline. Only an open loop needs it.
+  virtual absl::StatusOr<std::optional<int>> AwaitOneUntil(Clock::time_point /*deadline*/) {
+    return absl::UnimplementedError("this system's client has no open loop");
+  }
 };
 
 struct UpsertLoad {
   int clients = 1;
   int keys = 1;  // from 1 to this
   std::chrono::seconds duration{1};
+  // Not 0: an open loop with Poisson arrivals, as in sysbench and pgbench. A latency counts from the arrival.
+  int per_second = 0;
 };
 
 struct UpsertFigures {

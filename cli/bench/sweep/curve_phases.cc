@@ -19,12 +19,10 @@ namespace {
 constexpr double kStageShare = 0.75;
 constexpr double kSampleShare = 0.1;
 constexpr Duration kShortestSample = Duration::Millis(50);
-constexpr Duration kUntilStopped = Duration::Seconds(3'600);
 constexpr std::array kTimelineFaults = {Fault::kSlowNode, Fault::kDeadNode, Fault::kDeadZone,
                                         Fault::kRefill};
 
 constexpr double kRateShare = 0.5;
-constexpr uint32_t kOpenLoopDepth = 4'096;
 constexpr std::array<uint64_t, 12> kRates = {200,    500,    1'000,   2'000,   5'000,   10'000,
                                              20'000, 50'000, 100'000, 200'000, 500'000, 1'000'000};
 

@@ -46,11 +46,11 @@ absl::Status FaultInjector::DelayFsyncs(const std::string& node, Duration delay)
   return absl::OkStatus();
 }
 
-absl::Status FaultInjector::SetDistance() {
+absl::Status FaultInjector::SetDistance(Duration distance) {
   for (const launcher::NodeRecord& node : launcher_.record().nodes) {
     RETURN_IF_ERROR(DelayFsyncs(node.id, options_.disk));
   }
-  const faults::LinkRule far{.delay_us = static_cast<uint64_t>(options_.distance.micros())};
+  const faults::LinkRule far{.delay_us = static_cast<uint64_t>(distance.micros())};
   faults::LinkRules rules;
   for (const faults::Link& link : launcher::LinksOf(launcher_.record())) {
     if (ZoneOf(link.from) == ZoneOf(link.to)) continue;

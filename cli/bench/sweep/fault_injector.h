@@ -17,8 +17,8 @@ class FaultInjector {
  public:
   FaultInjector(launcher::Launcher& launcher, const SweepOptions& options);
 
-  // Delays every link between two zones, and every node's fsync.
-  absl::Status SetDistance();
+  // Delays every link between two zones by `distance` each way, and every node's fsync.
+  absl::Status SetDistance(Duration distance);
 
   // A refill has begun when the new disk copies, or is whole already.
   absl::Status Begin(Fault fault);

@@ -40,4 +40,7 @@ absl::Status MeasureOfferedLoad(const Rig& rig);
 // Kills a writer process after ever more log, and times the next opening.
 absl::Status MeasureRecovery(const Rig& rig);
 
+// latency_phase.cc. Lone commits and open loops at three round trips, in interleaved rounds.
+absl::Status MeasureLatency(const Rig& rig, bool beside_bulk);
+
 }  // namespace hexad::sweep

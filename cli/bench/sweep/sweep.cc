@@ -32,12 +32,15 @@ struct Phase {
 };
 
 // Light loads come first: the nodes build pages from a heavy one for a long time.
-constexpr std::array<Phase, 6> kPhases = {{{"faults", MeasureFaultRounds, 520},
-                                           {"the timeline", MeasureTimeline, 90},
-                                           {"deep queues", MeasureDeepRounds, 80},
-                                           {"offered load", MeasureOfferedLoad, 60},
-                                           {"a refill", MeasureRefill, 120},
-                                           {"recovery", MeasureRecovery, 130}}};
+constexpr std::array<Phase, 8> kPhases = {
+    {{"round trips", [](const Rig& rig) { return MeasureLatency(rig, false); }, 90},
+     {"faults", MeasureFaultRounds, 420},
+     {"the timeline", MeasureTimeline, 70},
+     {"deep queues", MeasureDeepRounds, 70},
+     {"offered load", MeasureOfferedLoad, 50},
+     {"a refill", MeasureRefill, 100},
+     {"recovery", MeasureRecovery, 100},
+     {"a noisy neighbour", [](const Rig& rig) { return MeasureLatency(rig, true); }, 100}}};
 
 // The advice of the cause names a cluster that is about to be removed.
 absl::Status BrokeOff(const std::string& when, const absl::Status& cause) {
@@ -46,7 +49,7 @@ absl::Status BrokeOff(const std::string& when, const absl::Status& cause) {
   return process::Failed(cause.code(),
                          {"the sweep broke off " + when,
                           absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-                          "run it again on an idle machine, with 2 GB free in $TMPDIR or /tmp"});
+                          "run it again on an idle machine, with 6 GB free in $TMPDIR or /tmp"});
 }
 
 absl::Status MeasureAll(const cli::Session& session, OwnCluster& cluster, SweepResult& result) {
@@ -55,7 +58,7 @@ absl::Status MeasureAll(const cli::Session& session, OwnCluster& cluster, SweepR
   }
   launcher::Launcher& launcher = cluster.launcher();
   FaultInjector faults(launcher, result.options);
-  if (absl::Status set = faults.SetDistance(); !set.ok()) {
+  if (absl::Status set = faults.SetDistance(result.options.distance); !set.ok()) {
     return BrokeOff("while it delayed links and disks", set);
   }
   SweepWriter writer(launcher);

@@ -124,6 +124,22 @@ Json OfferedLoadJson(const std::vector<LoadPoint>& load) {
   return points;
 }
 
+Json LatencyJson(const SweepResult& result) {
+  Json points = Json::array();
+  for (const auto& [key, rounds] : result.latency) {
+    points.push_back(
+        {{"round_trip_us", key.round_trip.micros()},
+         {"planned_per_s", key.rate == 0 ? Json() : Json(key.rate)},
+         {"neighbour_mb_per_s",
+          key.beside_bulk ? Json(Rounded(cli::Median(result.bulk_mb_per_s.at(key.round_trip))))
+                          : Json()},
+         {"held", rounds.held},
+         {"p50_us", rounds.p50_us()},
+         {"p99_us", rounds.p99_us()}});
+  }
+  return points;
+}
+
 // Bytes and I/Os are those of one copy, as the paper counts them.
 Json PerTransactionJson(const SweepResult& result) {
   Json measured = Json::array();
@@ -164,6 +180,7 @@ Json SweepJson(const SweepResult& result) {
           {"p99_ratios", RatiosJson(result)},
           {"timeline", TimelineJson(result.timeline)},
           {"offered_load", OfferedLoadJson(result.load)},
+          {"latency", LatencyJson(result)},
           {"per_transaction", PerTransactionJson(result)},
           {"recovery", recoveries}};
 }

@@ -10,6 +10,7 @@
 namespace hexad::sweep {
 
 inline constexpr char kVolume[] = "bench";
+inline constexpr char kNeighbourVolume[] = "bench-neighbour";
 inline constexpr uint32_t kCopies = 6;
 inline constexpr uint32_t kWriteQuorum = 4;
 inline constexpr uint32_t kLowestFaultW = 3;
@@ -20,7 +21,9 @@ inline constexpr uint32_t kPageBytes = 4'096;
 inline constexpr uint32_t kShallowDepth = 1;
 inline constexpr uint32_t kFaultDepth = 16;
 inline constexpr uint32_t kDeepDepth = 256;
+inline constexpr uint32_t kOpenLoopDepth = 4'096;
 inline constexpr std::array kDepths = {kShallowDepth, kFaultDepth, kDeepDepth};
+inline constexpr Duration kUntilStopped = Duration::Seconds(3'600);
 // At a distance, p99 with a fault should be at most so many times the healthy one.
 inline constexpr double kRatioAim = 1.3;
 

@@ -43,6 +43,15 @@ double Cell::CommitsPerSecond() const {
 
 double Cell::PerCommit(uint64_t total) const { return cli::RatioOf(total, acked); }
 
+void LatencyRounds::Add(const workload::WriteResult& run) {
+  p50s_us.push_back(run.commit_us.Percentile(kP50));
+  p99s_us.push_back(run.commit_us.Percentile(kP99));
+  held = held && (!run.offered.has_value() || run.offered->held);
+}
+
+uint64_t LatencyRounds::p50_us() const { return cli::Median(p50s_us); }
+uint64_t LatencyRounds::p99_us() const { return cli::Median(p99s_us); }
+
 double PairedP99::Ratio() const { return cli::RatioOf(2 * fault_us, before_us + after_us); }
 
 double MedianRatio(const std::vector<PairedP99>& rounds) {

@@ -90,6 +90,25 @@ struct LoadPoint {
   uint64_t p99_us = 0;
 };
 
+struct LatencyKey {
+  bool beside_bulk = false;
+  Duration round_trip;  // between zones
+  uint64_t rate = 0;    // planned commits a second; 0: one commit at a time
+
+  friend auto operator<=>(const LatencyKey&, const LatencyKey&) = default;
+};
+
+// The percentiles of each round: one stall would decide those of a merged histogram.
+struct LatencyRounds {
+  std::vector<uint64_t> p50s_us;
+  std::vector<uint64_t> p99s_us;
+  bool held = true;  // every round offered its rate
+
+  void Add(const workload::WriteResult& run);
+  uint64_t p50_us() const;  // these two are medians
+  uint64_t p99_us() const;
+};
+
 struct Recovery {
   uint64_t commits = 0;  // that the killed writer had reported
   Duration opening;
@@ -110,6 +129,9 @@ struct SweepResult {
   std::map<Fault, std::vector<PairedP99>> paired;  // by round
   Timeline timeline;
   std::vector<LoadPoint> load;
+  std::map<LatencyKey, LatencyRounds> latency;
+  std::map<Duration, std::vector<double>>
+      bulk_mb_per_s;  // the neighbour's log, by round trip and round
   std::vector<Recovery> recoveries;
 
   // The log that so many commits of the sweep's load make, by the deepest healthy cell.

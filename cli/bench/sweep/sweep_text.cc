@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "cli/bench/median.h"
 #include "cli/bench/sweep/sweep_report.h"
 #include "cli/format.h"
 #include "cli/table.h"
@@ -97,6 +98,28 @@ void PrintOfferedLoad(const SweepResult& result, bool colour, std::ostream& out)
   table.Print(out, colour);
 }
 
+void PrintLatency(const SweepResult& result, bool colour, std::ostream& out) {
+  out << "\nBy round trip between zones, W = " << kWriteQuorum
+      << "; the neighbour is a bulk load on another volume\n";
+  Table table({{"NEIGHBOUR"},
+               {"ROUND TRIP", Align::kRight},
+               {"PLANNED/S", Align::kRight},
+               {"P50", Align::kRight},
+               {"P99", Align::kRight},
+               {"P50 / LONE", Align::kRight},
+               {"OFFERED"}});
+  for (const auto& [key, rounds] : result.latency) {
+    const uint64_t lone_us = result.latency.at({false, key.round_trip, 0}).p50_us();
+    table.AddRow({key.beside_bulk
+                      ? Whole(cli::Median(result.bulk_mb_per_s.at(key.round_trip))) + " MB/s"
+                      : "none",
+                  Delay(key.round_trip), key.rate == 0 ? "lone" : Thousands(key.rate),
+                  Micros(rounds.p50_us()), Micros(rounds.p99_us()),
+                  TwoDecimals(cli::RatioOf(rounds.p50_us(), lone_us)), rounds.held ? "yes" : "no"});
+  }
+  table.Print(out, colour);
+}
+
 void PrintPerTransaction(const SweepResult& result, bool colour, std::ostream& out) {
   out << "\nSent to one copy for each transaction\n";
   Table table({{"SYSTEM"}, {"BYTES", Align::kRight}, {"I/OS", Align::kRight}, {"SOURCE"}});
@@ -130,6 +153,7 @@ void PrintSweep(const SweepResult& result, bool colour, std::ostream& out) {
   PrintCells(result, colour, out);
   PrintRatios(result, colour, out);
   PrintOfferedLoad(result, colour, out);
+  PrintLatency(result, colour, out);
   PrintPerTransaction(result, colour, out);
   PrintRecoveries(result, colour, out);
   out << "\nThe sweep took " << cli::Seconds(static_cast<double>(result.took.millis()) / 1'000)

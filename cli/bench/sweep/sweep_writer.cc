@@ -34,11 +34,12 @@ absl::StatusOr<Duration> SweepWriter::Open(uint32_t pace_at_ack) {
   Close();
   ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher_.dir(), launcher::kBench));
   cluster_ = std::move(cluster);
-  RETURN_IF_ERROR(launcher::EnsureVolume(launcher_, *cluster_, kVolume, {.page_size = kPageBytes}));
+  RETURN_IF_ERROR(launcher::EnsureVolume(launcher_, *cluster_, name_,
+                                         {.page_size = kPageBytes, .retention = retention_}));
   compute::OpenOptions options;
   options.writer.pace_at_ack = pace_at_ack_ = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
-  auto volume = cluster_->Open(kVolume, options);
+  auto volume = cluster_->Open(name_, options);
   const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begin;
   if (!volume.ok()) return volume.status();
   volume_ = *std::move(volume);

@@ -16,7 +16,9 @@ namespace hexad::sweep {
 
 class SweepWriter {
  public:
-  explicit SweepWriter(launcher::Launcher& launcher) : launcher_(launcher) {}
+  explicit SweepWriter(launcher::Launcher& launcher, const char* name = kVolume,
+                       quorum::Retention retention = {})
+      : launcher_(launcher), name_(name), retention_(retention) {}
 
   // The sweep's load in a closed loop, counted when it is durable.
   workload::WriteOptions Load(uint32_t depth, Duration duration) const;
@@ -45,6 +47,8 @@ class SweepWriter {
   absl::StatusOr<uint64_t> Fsyncs() const;
 
   launcher::Launcher& launcher_;
+  const char* const name_;
+  const quorum::Retention retention_;
   std::unique_ptr<compute::Cluster> cluster_;
   std::shared_ptr<compute::Volume> volume_;
   uint32_t pace_at_ack_ = 0;

@@ -1,5 +1,28 @@
-// The plots over time, over the offered load, and over the log's length.
+// The plots over the round trip, over time, over the offered load, and over the log's length.
 'use strict';
+
+function showLatency() {
+  const rates = [...new Set(sweep.latency.map(point => point.planned_per_s))];
+  const kinds = ['unsafe', 'durable', 'five'];
+  for (const field of ['p50', 'p99']) {
+    for (const noisy of [false, true]) {
+      const points = sweep.latency.filter(point => (point.neighbour_mb_per_s !== null) === noisy);
+      const bulk = points.map(point => Math.round(point.neighbour_mb_per_s));
+      const note = noisy ? `beside a bulk load of ${Math.min(...bulk)} to ${Math.max(...bulk)} MB/s` : 'without a neighbour';
+      addPlot(addFigure('latency', `Commit ${field}`, note), {
+        x: linearAxis(points.map(point => point.round_trip_us), duration, true),
+        y: linearAxis(points.map(point => point[`${field}_us`]), duration),
+        xTitle: 'round trip between zones',
+        height: 220,
+        series: rates.map((rate, i) => ({
+          label: rate === null ? 'lone commit' : `${short(rate)} a second`, kind: kinds[i], dots: true,
+          points: points.filter(point => point.planned_per_s === rate).map(point => (
+            {x: point.round_trip_us, y: point[`${field}_us`], hollow: !point.held, tip: duration(point[`${field}_us`])})),
+        })),
+      });
+    }
+  }
+}
 
 function showTimeline() {
   const {samples, marks} = sweep.timeline;

@@ -8,6 +8,7 @@ byId('theme').addEventListener('click', () => {
 });
 
 showSetup();
+showLatency();
 showPercentiles('headline', ['healthy', 'slow_node'], 340);
 showPercentiles('other-faults', ['dead_node', 'dead_zone', 'refill'], 230);
 showAcks(['healthy', 'slow_node']);
