@@ -7,6 +7,7 @@
 
 #include "absl/strings/strip.h"
 #include "control/ask_all.h"
+#include "quorum/sets/register.h"
 
 namespace hexad::control {
 namespace {
@@ -33,6 +34,10 @@ NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cl
   request.set_prefix(kNamePrefix);
   request.set_most(kNamesPerPage);
   std::map<std::string, v1::RegisterState> newest;
+  quorum::RegisterFloors floors;
+  const auto is_forgotten = [&floors](const auto& entry) {
+    return entry.second.accepted().number() < quorum::BallotFloor(floors.forgotten).number;
+  };
   NameList names;
   names.answered.resize(nodes.size());
   std::vector<bool> unread;
@@ -46,18 +51,26 @@ NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cl
         });
     // All go on behind the lowest end of a page: what some show twice changes nothing.
     std::string after;
+    const uint32_t forgotten_before = floors.forgotten;
     for (size_t i = 0; i < pages.size(); ++i) {
       if (!unread[i]) continue;
       names.answered[i] = pages[i].ok();
       unread[i] = pages[i].ok() && pages[i]->more() && pages[i]->entries_size() > 0;
       if (!pages[i].ok()) continue;
+      floors.Raise({.forgotten = pages[i]->floors().forgotten()});
       for (const auto& entry : pages[i]->entries()) KeepNewest(entry, newest);
       if (!unread[i]) continue;
       const std::string& last = pages[i]->entries().rbegin()->key();
       if (after.empty() || last < after) after = last;
     }
     request.set_after(after);
+    // A value that was read before the compaction may have been decided anew since.
+    if (floors.forgotten > forgotten_before && std::ranges::any_of(newest, is_forgotten)) {
+      request.clear_after();
+      unread = names.answered;
+    }
   }
+  std::erase_if(newest, is_forgotten);
   for (const auto& [key, state] : newest) {
     if (!key.starts_with(kNamePrefix)) continue;
     v1::NameValue value;

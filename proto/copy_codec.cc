@@ -25,9 +25,9 @@ quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
   copy.unreleased = wire.unreleased();
   if (wire.has_retention()) {
     const auto& retention = wire.retention();
-    copy.retention = quorum::RetentionReport{Lsn(retention.vdl()), Lsn(retention.retained_from()),
-                                             retention.window_ms(), retention.writer_connected(),
-                                             retention.epoch_opened()};
+    copy.retention = quorum::RetentionReport{
+        Lsn(retention.vdl()),         Lsn(retention.retained_from()), retention.window_ms(),
+        retention.writer_connected(), retention.epoch_opened(),       retention.needs_commit()};
   }
   return copy;
 }
@@ -60,6 +60,7 @@ void ToWire(const std::vector<quorum::CopyReport>& copies, WireCopies* out) {
       retention.set_window_ms(copy.retention->window_ms);
       retention.set_writer_connected(copy.retention->writer_connected);
       retention.set_epoch_opened(copy.retention->epoch_opened);
+      retention.set_needs_commit(copy.retention->needs_commit);
     }
   }
 }

@@ -1,6 +1,6 @@
 // Which callers a node understands.
 //
-// Each call names its release in the user agent: "hexad/0.4.0 levels/3-3". A node refuses a caller that
+// Each call names its release in the user agent: "hexad/0.4.0 levels/3-4". A node refuses a caller that
 // cannot speak the cluster's level (release.h) before it reads anything else of the call.
 #pragma once
 

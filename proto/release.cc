@@ -2,6 +2,6 @@
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = HEXAD_VERSION, .min_level = 3, .max_level = 3}; }
+Release ThisRelease() { return {.version = HEXAD_VERSION, .min_level = 3, .max_level = 4}; }
 
 }  // namespace hexad::proto

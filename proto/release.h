@@ -4,13 +4,16 @@
 // and every process writes at that level, whatever else it knows. A release speaks its own level and
 // that of the previous release.
 //
-// Every feature of this release works at its lowest level. One that needs a higher level names it
-// here, in a constant. docs/reference/formats.md says what each level stores.
+// A feature that needs more than the lowest level names its level here. docs/reference/formats.md says
+// what each level stores.
 #pragma once
 
 #include <cstdint>
 
 namespace hexad::proto {
+
+// An older client would take a stale disk's value for a register that the others have deleted.
+inline constexpr uint32_t kRegisterCompactionLevel = 4;
 
 struct Release {
   const char* version;

@@ -106,7 +106,18 @@ void ToWire(const std::vector<quorum::Voter>& voters, WireVoters* out) {
   }
 }
 
+void ToWire(const quorum::RegisterFloors& floors, v1::RegisterFloors* out) {
+  out->set_promised(floors.promised);
+  out->set_forgotten(floors.forgotten);
+}
+
+quorum::RegisterFloors FromWire(const v1::RegisterFloors& wire) {
+  return {wire.promised(), wire.forgotten()};
+}
+
 void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
+  out->set_level(report.level);
+  ToWire(report.floors, out->mutable_floors());
   out->set_node(report.node.value());
   out->set_az(report.az.value());
   out->set_incarnation(report.incarnation.value());
@@ -166,6 +177,7 @@ void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out) {
   out->set_healing(order.healing);
   ToWire(order.voters, out->mutable_voters());
   out->set_admit(order.admit);
+  if (order.floors != quorum::RegisterFloors()) ToWire(order.floors, out->mutable_floors());
 }
 
 void ToWire(const quorum::Reform& order, v1::ReformRequest* out) {
@@ -204,6 +216,8 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     if (!roster.ok()) return roster.status();
     report.roster = *std::move(roster);
   }
+  report.level = wire.level();
+  report.floors = FromWire(wire.floors());
   report.seat = NodeId(wire.seat());
   report.votes = !wire.abstains();
   auto voters = FromWire(wire.voters());
@@ -265,7 +279,7 @@ absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire) {
   auto voters = FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
   return quorum::RaiseFloor{ClusterId(wire.cluster()), wire.healing(), *std::move(voters),
-                            wire.admit()};
+                            wire.admit(), FromWire(wire.floors())};
 }
 
 absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire) {

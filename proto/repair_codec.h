@@ -22,6 +22,7 @@ void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest
 void ToWire(const quorum::RebuildCopies& order, v1::RebuildCopiesRequest* out);
 void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out);
 void ToWire(const quorum::DiscardDisk& order, v1::DiscardDiskRequest* out);
+void ToWire(const quorum::RegisterFloors& floors, v1::RegisterFloors* out);
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out);
 void ToWire(const quorum::Reform& order, v1::ReformRequest* out);
 void ToWire(const quorum::ExpireHistory& order, v1::ExpireHistoryRequest* out);
@@ -32,6 +33,7 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire);
 absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRequest& wire);
 absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& wire);
 absl::StatusOr<quorum::DiscardDisk> FromWire(const v1::DiscardDiskRequest& wire);
+quorum::RegisterFloors FromWire(const v1::RegisterFloors& wire);
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire);
 absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire);
 absl::StatusOr<quorum::ExpireHistory> FromWire(const v1::ExpireHistoryRequest& wire);

@@ -26,6 +26,7 @@ struct RetentionReport {
   int64_t window_ms = 0;
   bool writer_connected = false;
   bool epoch_opened = false;  // it is known to have begun at a write quorum of every PG
+  bool needs_commit = false;  // a primary whose HasBranchAbove(vdl)
 
   friend bool operator==(const RetentionReport&, const RetentionReport&) = default;
 };

@@ -75,6 +75,8 @@ struct DiskReport {
   // Why it is quarantined. One that was found late stays after the discard, until the process ends.
   std::optional<Rollback> rollback = {};
   bool corrupts_writes = false;  // found by a fill; kept until the process ends
+  RegisterFloors floors = {};
+  uint32_t level = 0;  // of the cluster (proto/release.h); the node's host fills it in
 };
 
 // --- orders --------------------------------------------------------------------------------------
@@ -132,6 +134,7 @@ struct RaiseFloor {
   uint32_t healing = 0;
   std::vector<Voter> voters;
   bool admit = false;
+  RegisterFloors floors = {};  // it raises its own to these as well
 };
 
 // After a lost quorum: the node leaves cluster `from` for `to`, with all that it holds. `roster`

@@ -162,7 +162,10 @@ absl::StatusOr<GuardedVolumes> ReadGuardsFromDisks(const launcher::Launcher& lau
                             process::Command({"doctor"})});
   }
   RegisterValues values;
-  for (auto& [key, state] : newest) values[key] = std::move(state.value);
+  const quorum::Ballot forgotten = newest[""].accepted;  // see ListStoredRegisters
+  for (auto& [key, state] : newest) {
+    if (state.accepted > forgotten) values[key] = std::move(state.value);
+  }
   return GuardedVolumesIn(values, launcher.dir());
 }
 

@@ -16,6 +16,12 @@ namespace hexad::compute {
 class Mtr {
  public:
   explicit Mtr(uint32_t page_size) : page_size_(page_size) {}
+  // Commits without changing a page, so that the VDL moves. It uses the reserve.
+  static Mtr WithoutChanges(uint32_t page_size) {
+    Mtr mtr(page_size);
+    mtr.needs_no_change_ = mtr.uses_reserve_ = true;
+    return mtr;
+  }
   Mtr(Mtr&&) = default;
   Mtr& operator=(Mtr&&) = default;
   Mtr& operator=(const Mtr&) = delete;
@@ -48,7 +54,7 @@ class Mtr {
   void UseReserve() { uses_reserve_ = true; }
   bool uses_reserve() const { return uses_reserve_; }
 
-  bool empty() const { return changes_.empty(); }
+  bool empty() const { return changes_.empty() && !needs_no_change_; }
   uint32_t page_size() const { return page_size_; }
   // Payload bytes in all changes together.
   size_t bytes() const { return bytes_.size(); }
@@ -75,6 +81,7 @@ class Mtr {
   size_t behind_ = 0;
   size_t clients_ = 1;
   bool uses_reserve_ = false;
+  bool needs_no_change_ = false;
   std::vector<Change> changes_;
   std::string bytes_;  // of all changes, one after the other: no allocation per change
 };

@@ -335,6 +335,15 @@ Instant VolumeCore::ExpiryDeadline() const {
   return std::max(expiry_.Deadline(manifest_.retained_from), expiry_paused_until_);
 }
 
+Instant VolumeCore::EmptyCommitDeadline() const {
+  const bool is_needed = phase_ == Phase::kWriting && history_.has_value() &&
+                         quorum::HasBranchAbove(*history_, vdl_) &&
+                         manifest_.replication.is_primary() && !going_back();
+  // An engine ends its open transactions when it finds a commit that it did not make.
+  if (!is_needed || !pins_.lowest().IsNone()) return Instant::Never();
+  return std::max(expiry_.EmptyCommitDeadline(), expiry_paused_until_);
+}
+
 Instant VolumeCore::NextDeadline(Instant now) const {
   Instant next = std::min(commits_.NextDeadline(), quorums_.NextDeadline(now));
   if (opening_ != nullptr) next = std::min(next, opening_->NextDeadline());

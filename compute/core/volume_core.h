@@ -216,6 +216,8 @@ class VolumeCore {
 
   void FenceAtAGap() { fences_at_a_gap_ = true; }  // gapless.h
   void PauseExpiryUntil(Instant until) { expiry_paused_until_ = until; }
+  // When its host should commit Mtr::WithoutChanges (docs/internals/forks.md, "Idle volumes").
+  Instant EmptyCommitDeadline() const;
 
   // It is durable, and was not left by a backtrack or an opening since.
   bool IsDurable(Lsn lsn) const {

@@ -120,7 +120,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   if (const absl::Status status = quorum::CheckVolumeName(name); !status.ok()) return status;
   if (const absl::Status status = CheckOptions(options); !status.ok()) return status;
   if (auto may = nodes_->Require(Role::kWriter, "creating a volume"); !may.ok()) return may;
-  if (const auto free = ReadFreeName(name); !free.ok()) return free.status();
+  RETURN_IF_ERROR(CheckNameIsFree(name));
 
   VolumeEntry entry;
   entry.name = name;
@@ -143,6 +143,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
       quorum::PlaceSegments(entry.first_pg.pg.value(), DisksForNewPg(*view, copies), copies);
   if (!members.ok()) return members.status();
   entry.first_pg.members = *std::move(members);
+  ASSIGN_OR_RETURN(const std::string before, MarkName(name));
 
   quorum::CreateSegment create;
   create.to =
@@ -151,34 +152,39 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   create.page_size = entry.page_size;
   create.first_page = PageNo(0);
   create.page_count = entry.pages_per_pg;
-  absl::Status status = CreateSegments(nodes_, create, kCreateGrace, kCreateTimeout);
-  if (status.ok()) {
-    status = ChangeName(name, [&](const std::string& now) { return RegisterVolume(now, entry); });
-  }
-  // An attempt that got no answer may still be decided: then the segments are needed. Only a name
-  // that somebody else holds proves that ours are not.
-  if (absl::IsAlreadyExists(status)) Forget(name, entry.timeline, {entry.first_pg});
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(CreateSegments(nodes_, create, kCreateGrace, kCreateTimeout));
+  RETURN_IF_ERROR(RegisterName(entry, before, {entry.first_pg}));
   // Until now the timeline was an orphan, which an operator may drop.
   const auto drop = registers_.Peek(DropKey(entry.timeline), kNameTimeout);
   if (!drop.ok() || drop->empty()) return drop.status();
-  status = DropName(registers_, name, entry.timeline, RandomNumber());
-  return status.ok() ? absl::NotFoundError(absl::StrCat("volume ", name, " was dropped meanwhile"))
-                     : status;
+  RETURN_IF_ERROR(DropName(registers_, name, entry.timeline, RandomNumber()));
+  return absl::NotFoundError(absl::StrCat("volume ", name, " was dropped meanwhile"));
 }
 
-absl::StatusOr<std::string> ClusterClient::ReadFreeName(const std::string& name) {
-  auto value = registers_.Peek(NameKey(name), kNameTimeout);
-  if (!value.ok()) return value.status();
-  const auto entry = DecodeName(name, *value);
-  if (!entry.ok()) return entry.status();
-  if (!entry->has_value()) return *std::move(value);
-  return absl::AlreadyExistsError(absl::StrCat("volume ", name, " exists already"));
+// Unlike MarkName, this needs no write quorum.
+absl::Status ClusterClient::CheckNameIsFree(const std::string& name) {
+  ASSIGN_OR_RETURN(const std::string value, registers_.Peek(NameKey(name), kNameTimeout));
+  return MarkFreeName(value, name, RandomNumber()).status();
 }
 
-absl::Status ClusterClient::ChangeName(const std::string& name,
-                                       const quorum::RegisterProposer::Change& change) {
-  return registers_.Change(NameKey(name), kNameTimeout, change).status();
+absl::StatusOr<std::string> ClusterClient::MarkName(const std::string& name) {
+  return registers_.Change(NameKey(name), kNameTimeout, [&name](const std::string& now) {
+    return MarkFreeName(now, name, RandomNumber());
+  });
+}
+
+absl::Status ClusterClient::RegisterName(const VolumeEntry& entry, const std::string& before,
+                                         const std::vector<quorum::Membership>& pgs) {
+  absl::Status refused;
+  const auto change = [&](const std::string& now) {
+    auto value = RegisterVolume(now, before, entry);
+    refused = value.status();
+    return value;
+  };
+  absl::Status named = registers_.Change(NameKey(entry.name), kNameTimeout, change).status();
+  // A change that got no answer may still be decided: then it is a volume, and else an orphan.
+  if (!named.ok() && named == refused) Forget(entry.name, entry.timeline, pgs);
+  return named;
 }
 
 // The clone first, then the name: nobody opens what may not be whole. A creator that dies in
@@ -188,8 +194,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   if (auto may = nodes_->Require(Role::kWriter, "cloning a volume"); !may.ok()) return may;
   const auto parent = Find(spec.parent);
   if (!parent.ok()) return parent.status();
-  const auto before = ReadFreeName(spec.name);
-  if (!before.ok()) return before.status();
+  RETURN_IF_ERROR(CheckNameIsFree(spec.name));
 
   backtrack::CloneOptions options;
   options.parent = parent->NamedManifest();
@@ -202,6 +207,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   options.name = spec.name;
   options.at_least = spec.at_least;
   options.seed = RandomNumber();
+  ASSIGN_OR_RETURN(const std::string before, MarkName(spec.name));
   CloneOutcome made = RunClone(nodes_, options);
   if (FinishRecovery(spec.parent, made.status)) made = RunClone(nodes_, options);
   if (!made.status.ok()) {
@@ -220,15 +226,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
                   .parent_id = parent->id()};
   entry.policy.id = entry.id();
   entry.backtrack_times.clear();
-  absl::Status refused;
-  const absl::Status named = ChangeName(spec.name, [&](const std::string& now) {
-    auto value = RegisterClone(now, *before, entry);
-    refused = value.status();
-    return value;
-  });
-  // A change that got no answer may still be decided: then it is a volume, and else an orphan.
-  if (!named.ok() && named == refused) Forget(spec.name, manifest.timeline, manifest.pgs);
-  if (!named.ok()) return named;
+  RETURN_IF_ERROR(RegisterName(entry, before, manifest.pgs));
   // A parent that has expired just now had no child yet, and the clone does not need its name.
   if (auto used = RecordUse(registers_, *parent); !used.ok() && !absl::IsNotFound(used))
     return used;

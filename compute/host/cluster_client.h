@@ -36,9 +36,11 @@ class ClusterClient final : public Cluster {
   absl::Status ReturnLease(const std::string& name, EpochId epoch) override;
 
  private:
-  // What the name's register holds; ALREADY_EXISTS unless it is nobody's.
-  absl::StatusOr<std::string> ReadFreeName(const std::string& name);
-  absl::Status ChangeName(const std::string& name, const quorum::RegisterProposer::Change& change);
+  absl::Status CheckNameIsFree(const std::string& name);  // ALREADY_EXISTS
+  // The two steps of a creator (compute/host/volume_names.h). A refusal deletes the segments in `pgs`.
+  absl::StatusOr<std::string> MarkName(const std::string& name);
+  absl::Status RegisterName(const VolumeEntry& entry, const std::string& before,
+                            const std::vector<quorum::Membership>& pgs);
   // Deletes what a failed creation may have left. REQUIRES: the timeline will never get the name.
   void Forget(const std::string& name, TimelineId timeline,
               const std::vector<quorum::Membership>& pgs);

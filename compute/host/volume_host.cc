@@ -98,6 +98,8 @@ void VolumeHost::StartCacheFile() {
   constexpr size_t kIndexBytesPerPage = 16;  // so the index takes at most as much as the pages
   constexpr uint32_t kMaxWarmUpBytes = 2 << 20;
   CacheTuning tuning{.max_pages = options_.cache_bytes / kIndexBytesPerPage};
+  tuning.queue_bytes =
+      std::clamp(options_.cache_bytes / 8, tuning.queue_bytes / 4, tuning.queue_bytes);
   tuning.warm_up_pages = std::min(tuning.warm_up_pages, kMaxWarmUpBytes / page_size());
   volume_.pages().UseCacheFile(tuning);
 }
@@ -150,10 +152,20 @@ void VolumeHost::OnAnswers(StorageLink& link, std::vector<quorum::SegmentAnswer>
   }
 }
 
+Instant VolumeHost::EmptyCommitDeadline() const {
+  return std::max(volume_.core().EmptyCommitDeadline(), empty_commit_retry_at_);
+}
+
 void VolumeHost::OnDeadline(Instant armed) {
   Turn turn(*this);
   armed_.erase(armed);
   turn.Step(VolumeTick{});
+  if (volume_.closed() || turn.now() < EmptyCommitDeadline()) return;
+  empty_commit_retry_at_ = turn.now() + options_.commit_timeout;
+  // Nobody waits for it. If it fails, the deadline comes again.
+  volume_.Commit(
+      Mtr::WithoutChanges(entry_.page_size), {WallClockNow(), std::nullopt}, turn.now(),
+      [](const absl::StatusOr<Lsn>& /*outcome*/) {}, turn.out());
 }
 
 }  // namespace hexad::compute

@@ -71,6 +71,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   void LetLastVdlBeTold();
   void ReleaseReadHold();
   void OnDeadline(Instant armed);
+  Instant EmptyCommitDeadline() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::shared_ptr<const ClusterNodes> nodes_;
   const VolumeEntry entry_;
@@ -101,6 +102,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   // When the timer will call. Each one armed is earlier than all before it, so they are few: what
   // comes too early arms nothing that is there already.
   std::set<Instant> armed_ ABSL_GUARDED_BY(mutex_);
+  Instant empty_commit_retry_at_ ABSL_GUARDED_BY(mutex_);
   std::pair<EpochId, CommitTime> begun_ ABSL_GUARDED_BY(mutex_);  // the last epoch, and when
   VolumeStatistics statistics_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const AckListener> ack_listener_ ABSL_GUARDED_BY(mutex_);

@@ -65,31 +65,18 @@ std::string EncodeEntry(const VolumeEntry& entry) {
   return wire.SerializeAsString();
 }
 
-absl::StatusOr<std::string> RegisterVolume(const std::string& now, const VolumeEntry& entry) {
-  std::string value = EncodeEntry(entry);
-  if (now == value) return value;
+absl::StatusOr<std::string> RegisterVolume(const std::string& now, const std::string& before,
+                                           const VolumeEntry& entry) {
   const auto wire = ParseName(entry.name, now);
   if (!wire.ok()) return wire.status();
   if (!IsFreeName(now, *wire)) {
-    if (TimelineId(wire->timeline()) == entry.timeline) return now;  // ours, with a newer policy
+    if (TimelineId(wire->timeline()) == entry.timeline) return now;  // perhaps with a newer policy
     return absl::AlreadyExistsError(absl::StrCat("volume ", entry.name, " exists already"));
   }
-  // It had the name, by an attempt whose answer was lost, and somebody has dropped it.
-  if (!now.empty() && TimelineId(wire->timeline()) == entry.timeline) {
-    return absl::NotFoundError(absl::StrCat("volume ", entry.name, " was dropped meanwhile"));
-  }
-  return value;
-}
-
-absl::StatusOr<std::string> RegisterClone(const std::string& now, const std::string& before,
-                                          const VolumeEntry& entry) {
-  auto value = RegisterVolume(now, entry);
-  const bool unmoved = value.ok() && (now == before || now == *value);
-  const bool dropped = absl::IsNotFound(value.status());
-  if (unmoved || (!value.ok() && !dropped)) return value;
-  return MakeUserError(UserError::kRetry,
-                       absl::StrCat("the name ", entry.name, " was taken away while the clone was ",
-                                    "made, which took too long; it is not there"));
+  if (now == before) return EncodeEntry(entry);
+  return MakeUserError(
+      UserError::kRetry,
+      absl::StrCat("volume ", entry.name, " was dropped while it was being created; try again"));
 }
 
 }  // namespace hexad::compute

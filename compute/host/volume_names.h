@@ -1,13 +1,14 @@
 // What the register "name/<volume>" holds, and the only ways in which it changes
 // (docs/internals/forks.md, "Taking a name away"). Pure: the register itself is compute/io/register_client.h.
 //
-//   free --RegisterVolume, RegisterClone--> a volume's --FreeName--> free
+//   empty --MarkFreeName--> free --compaction--> empty
+//   free --RegisterVolume--> a volume's --FreeName--> free
 //   a volume's --ChangePolicy, RecordBacktrackTime--> the same volume's
 //   free --TakeNameFrom--> free, but no more as it was
 //
 // A name that is free again is never free in the same way: each time it says with a new random
-// number from whom it was taken. So a clone's creator, who must find the name exactly as it was
-// before the clone was made, finds out about anything that happened to it meanwhile.
+// number from whom it was taken. So a creator, who must find the name exactly as it was
+// before the volume was made, finds out about anything that happened to it meanwhile.
 #pragma once
 
 #include <optional>
@@ -27,11 +28,9 @@ std::string EncodeEntry(const VolumeEntry& entry);
 // Each: given what the register holds now, what it shall hold, or why not. Given what it made of it
 // itself, it leaves it so. `random` is another number each time.
 
-// ALREADY_EXISTS if it is somebody else's.
-absl::StatusOr<std::string> RegisterVolume(const std::string& now, const VolumeEntry& entry);
-// As RegisterVolume, and UNAVAILABLE if it is not as it was `before` the clone was made: then
-// somebody may have dropped the clone.
-absl::StatusOr<std::string> RegisterClone(const std::string& now, const std::string& before,
-                                          const VolumeEntry& entry);
+// ALREADY_EXISTS if it is somebody else's. UNAVAILABLE if it is not as MarkFreeName left it `before` the
+// volume was made: then somebody may have dropped the volume.
+absl::StatusOr<std::string> RegisterVolume(const std::string& now, const std::string& before,
+                                           const VolumeEntry& entry);
 
 }  // namespace hexad::compute

@@ -58,7 +58,7 @@ void VolumeHost::Turn::UpdateLease() {
 
 void VolumeHost::Turn::ArmTimer() {
   if (host_.volume_.closed()) return;
-  const Instant next = host_.volume_.NextDeadline(now_);
+  const Instant next = std::min(host_.volume_.NextDeadline(now_), host_.EmptyCommitDeadline());
   std::set<Instant>& armed = host_.armed_;
   if (next == Instant::Never() || (!armed.empty() && *armed.begin() <= next)) return;
   armed.insert(next);

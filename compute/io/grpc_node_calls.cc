@@ -51,6 +51,7 @@ absl::StatusOr<RegisterPage> Plain(const v1::ReadRegistersAnswer& wire) {
   if (!voters.ok()) return voters.status();
   RegisterPage page{
       {}, wire.more(), Incarnation(wire.incarnation()), *std::move(voters), NodeId(wire.seat())};
+  page.floors = proto::FromWire(wire.floors());
   for (const auto& entry : wire.entries()) {
     auto state = proto::FromWire(entry.state());
     if (!state.ok()) return state.status();

@@ -47,6 +47,7 @@ struct RegisterPage {
   Incarnation disk;   // as in RegisterVote
   std::vector<quorum::Voter> voters;
   NodeId seat = {};
+  quorum::RegisterFloors floors = {};
 };
 
 // Form with `joins`: a fresh disk joins a cluster that exists.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "compute/io/gather.h"
 #include "compute/repair/core/voters.h"
 #include "process/status_macros.h"
@@ -28,7 +29,8 @@ struct SeatTally {
   };
   std::map<NodeId, Counted> counted;  // by seat
   std::vector<quorum::Voter> known;
-  std::set<NodeId> pending;  // nodes
+  std::set<NodeId> pending;       // nodes
+  std::vector<std::string> full;  // nodes whose disks take no ballot
 
   SeatTally(const std::vector<NodeId>& asked, typename Gather<Answer>::Answers answers) {
     for (const auto& answer : answers) {
@@ -36,6 +38,8 @@ struct SeatTally {
     }
     for (size_t i = 0; i < asked.size(); ++i) {
       if (!answers[i].has_value()) pending.insert(asked[i]);
+      if (answers[i].has_value() && absl::IsResourceExhausted(answers[i]->status()))
+        full.push_back(asked[i].value());
       if (!answers[i].has_value() || !answers[i]->ok()) continue;
       Answer& answer = **answers[i];
       const NodeId seat = answer.seat == NodeId() ? asked[i] : answer.seat;
@@ -77,6 +81,12 @@ std::vector<NodeId> ListedNodes(NodeCalls& calls) {
   return nodes;
 }
 
+quorum::RegisterFloors HighestFloors(const PageTally& pages) {
+  quorum::RegisterFloors floors;
+  for (const auto& [seat, page] : pages.counted) floors.Raise(page.answer.floors);
+  return floors;
+}
+
 // One page of each node's registers. Waits for all nodes, or until there are `enough`.
 PageTally ReadPages(NodeCalls& calls, const std::vector<NodeId>& from, const RegistersAsk& ask,
                     Duration timeout, const std::function<bool(const PageTally&)>& enough = {}) {
@@ -106,15 +116,16 @@ PageTally FindAcceptors(NodeCalls& calls, const std::vector<NodeId>& acceptors,
 
 // Asks the disks that counted `before`. A newly admitted disk is empty, which is harmless only beside
 // responses from after its admission. So a read counts it only in a round that follows one in which it
-// was already admitted.
-PageTally ReadAgain(NodeCalls& calls, const PageTally& before, const RegistersAsk& ask,
-                    Duration timeout) {
+// was already admitted. The same holds for a disk that has forgotten registers.
+PageTally ReadAgain(NodeCalls& calls, const PageTally& before, uint32_t forgotten,
+                    const RegistersAsk& ask, Duration timeout) {
   std::vector<NodeId> from;
   from.reserve(before.counted.size());
   for (const auto& [seat, page] : before.counted) from.push_back(page.node);
   PageTally again = ReadPages(calls, from, ask, timeout);
   std::erase_if(again.counted, [&](const auto& page) {
     return !before.counted.contains(page.first) ||
+           page.second.answer.floors.forgotten > forgotten ||
            LastHealing(again.known, page.first) != LastHealing(before.known, page.first);
   });
   return again;
@@ -126,8 +137,12 @@ PageTally ReadAcceptors(NodeCalls& calls, const std::vector<NodeId>& acceptors,
   const Instant deadline = calls.port().Now() + timeout;
   for (;;) {
     PageTally first = FindAcceptors(calls, acceptors, key, timeout);
-    if (first.known.empty()) return first;
-    PageTally second = ReadAgain(calls, first, {key, "", 1}, timeout / 2);
+    const uint32_t forgotten = HighestFloors(first).forgotten;
+    const bool all_forgot = std::ranges::all_of(first.counted, [forgotten](const auto& page) {
+      return page.second.answer.floors.forgotten == forgotten;
+    });
+    if (first.known.empty() && all_forgot) return first;
+    PageTally second = ReadAgain(calls, first, forgotten, {key, "", 1}, timeout / 2);
     if (second.counted.size() == first.counted.size() || calls.port().Now() >= deadline)
       return second;
   }
@@ -139,18 +154,17 @@ RegisterClient::Listing ListPages(NodeCalls& calls, PageTally unread, const std:
   RegistersAsk ask{prefix, "", kRegistersPerPage};
   RegisterClient::Listing listing;
   listing.voters = unread.known;
+  listing.floors = HighestFloors(unread);
   const auto first = unread.counted;
   while (!unread.counted.empty()) {
-    unread = ReadAgain(calls, unread, ask, timeout);
+    unread = ReadAgain(calls, unread, listing.floors.forgotten, ask, timeout);
     quorum::MergeVoters(listing.voters, unread.known);
     // All go on behind the lowest end of a page: what some show twice changes nothing.
     ask.after.clear();
     for (const auto& [seat, counted] : unread.counted) {
       const RegisterPage& page = counted.answer;
       for (const auto& [key, state] : page.entries) {
-        if (!key.starts_with(prefix)) continue;
-        RegisterState& known = listing.registers[key];
-        if (state.accepted > known.accepted) known = state;
+        if (key.starts_with(prefix)) listing.registers[key].Add(seat, state, listing.floors);
       }
       if (page.more && !page.entries.empty()) {
         const std::string& last = page.entries.rbegin()->first;
@@ -158,6 +172,7 @@ RegisterClient::Listing ListPages(NodeCalls& calls, PageTally unread, const std:
       } else {
         listing.told[counted.node] = first.at(seat).answer.voters;
         listing.seats[counted.node] = seat;
+        listing.promised[seat] = first.at(seat).answer.floors.promised;
       }
     }
     std::erase_if(unread.counted,
@@ -177,10 +192,10 @@ std::vector<NodeId> BallotReceivers(NodeCalls& calls, const std::vector<NodeId>&
 }
 
 // One round of a ballot. Hands the votes that count to the proposer. If a seat moves between the two
-// rounds, the move's floor or its second decision outbids the ballot.
-void BallotRound(NodeCalls& calls, const std::vector<NodeId>& to,
-                 const std::vector<NodeId>& acceptors, const BallotAsk& ask,
-                 RegisterProposer& proposer) {
+// rounds, the move's floor or its second decision outbids the ballot. Returns the nodes with full disks.
+std::vector<std::string> BallotRound(NodeCalls& calls, const std::vector<NodeId>& to,
+                                     const std::vector<NodeId>& acceptors, const BallotAsk& ask,
+                                     RegisterProposer& proposer) {
   using Votes = SeatTally<RegisterVote>;
   const auto gather = std::make_shared<Gather<RegisterVote>>(
       to.size(), calls.port().NewEvent(), [to, acceptors](const auto& some) {
@@ -203,6 +218,7 @@ void BallotRound(NodeCalls& calls, const std::vector<NodeId>& to,
       proposer.Prepared(i, granted, vote.state);
     }
   }
+  return votes.full;
 }
 
 absl::Status NoAcceptors(const std::string& key) {
@@ -227,9 +243,9 @@ absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Durat
     RegisterProposer proposer(quorum::QuorumExpr::KOf(write, quorum::MemberSet::FirstN(copies)),
                               ballot, change);
     const std::vector<NodeId> to = BallotReceivers(*calls_, acceptors, key);
-    BallotRound(*calls_, to, acceptors, {key, ballot}, proposer);
+    auto full = BallotRound(*calls_, to, acceptors, {key, ballot}, proposer);
     if (proposer.phase() == Phase::kAccepting) {
-      BallotRound(*calls_, to, acceptors, {key, ballot, proposer.proposal()}, proposer);
+      full = BallotRound(*calls_, to, acceptors, {key, ballot, proposer.proposal()}, proposer);
     }
     if (proposer.phase() == Phase::kDone) return proposer.outcome();
     // Most often by a ballot of long ago: the key had a value once, or a healing has set a floor.
@@ -244,7 +260,8 @@ absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Durat
       return absl::UnavailableError(absl::StrCat("register ", key, ": outrun by another proposer"));
     } else {
       return absl::UnavailableError(
-          absl::StrCat("register ", key, ": fewer than ", write, " of ", copies, " nodes answer"));
+          absl::StrCat("register ", key, ": fewer than ", write, " of ", copies, " nodes answer",
+                       full.empty() ? "" : "; disk full at ", absl::StrJoin(full, ", ")));
     }
   }
   return absl::UnavailableError(absl::StrCat("register ", key, ": this process stops"));
@@ -279,11 +296,13 @@ absl::StatusOr<RegisterClient::Newest> RegisterClient::FindNewest(const std::str
                                                " nodes answer, but ", RegisterReadQuorum(copies),
                                                " must"));
   }
+  const quorum::RegisterFloors floors = HighestFloors(pages);
   RegisterState best;
   int holders = 0;
   for (const auto& [seat, page] : pages.counted) {
     const auto& entries = page.answer.entries;
-    const RegisterState state = entries.contains(key) ? entries.at(key) : RegisterState{};
+    const RegisterState state =
+        floors.Apply(entries.contains(key) ? entries.at(key) : RegisterState{});
     if (state.accepted > best.accepted) {
       best = state;
       holders = 0;
@@ -337,8 +356,8 @@ absl::StatusOr<std::map<std::string, std::string>> RegisterClient::ReadAll(
                                                " nodes do not answer: a name may be missed"));
   }
   std::map<std::string, std::string> values;
-  for (const auto& [key, state] : listing.registers) {
-    if (!state.value.empty()) values[key] = state.value;
+  for (auto& [key, listed] : listing.registers) {
+    if (!listed.newest.value.empty()) values[key] = std::move(listed.newest.value);
   }
   return values;
 }

@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/io/node_calls.h"
+#include "compute/repair/core/register_compaction.h"
 #include "quorum/sets/register.h"
 
 namespace hexad::compute {
@@ -46,9 +47,11 @@ class RegisterClient {
   absl::StatusOr<std::map<std::string, std::string>> ReadAll(const std::string& prefix,
                                                              Duration timeout);
 
-  // The newest accepted state of each register with this prefix at the nodes `from`.
+  // The registers with this prefix at the nodes `from`.
   struct Listing {
-    std::map<std::string, quorum::RegisterState> registers;
+    ListedRegisters registers;
+    quorum::RegisterFloors floors;        // the highest; `registers` has them applied
+    std::map<NodeId, uint32_t> promised;  // the floor of each seat in `seats`
     // The nodes that told all of theirs with a disk that votes, and the voters that each knew first.
     std::map<NodeId, std::vector<quorum::Voter>> told;
     std::map<NodeId, NodeId> seats;     // of those nodes

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "process/status_macros.h"
 
@@ -9,7 +10,7 @@ namespace hexad::compute {
 namespace {
 
 constexpr Duration kCatalogChangeTimeout = Duration::Seconds(5);
-// Drop records accumulate, so a few are cheaper to read one by one.
+// There may be many drop records, so a few are cheaper to read one by one.
 constexpr size_t kMostDropsReadSingly = 8;
 constexpr char kUnnamed[] = "-";  // no valid name; an empty value would be no record
 
@@ -80,6 +81,28 @@ void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire) {
   stored.set_uses(policy.uses);
   stored.set_id(policy.id.value());
   stored.set_parent_id(policy.parent_id.value());
+}
+
+bool IsObsolete(const std::string& key, const std::string& value,
+                const std::optional<std::set<TimelineId>>& stored) {
+  if (value.empty()) return true;
+  if (key.starts_with(kNamePrefix)) {
+    v1::NameValue wire;
+    return wire.ParseFromString(value) && IsFreeName(value, wire);
+  }
+  // No tombstone fences the creator of an unnamed timeline: only this record does.
+  if (!key.starts_with(kDropPrefix) || value == kUnnamed || !stored.has_value()) return false;
+  uint64_t timeline = 0;
+  return absl::SimpleHexAtoi(key.substr(sizeof kDropPrefix - 1), &timeline) &&
+         !stored->contains(TimelineId(timeline));
+}
+
+absl::StatusOr<std::string> MarkFreeName(const std::string& now, const std::string& name,
+                                         uint64_t random) {
+  ASSIGN_OR_RETURN(const v1::NameValue wire, ParseName(name, now));
+  if (!IsFreeName(now, wire))
+    return absl::AlreadyExistsError(absl::StrCat("volume ", name, " exists already"));
+  return now.empty() ? Freed(TimelineId(), random) : now;
 }
 
 absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,

@@ -1,7 +1,7 @@
 // The registers that say which timelines are in use (docs/internals/forks.md, "Dropping").
 //
 //   name/<volume>       points to a timeline, or holds a tombstone (compute/host/volume_names.h)
-//   dropped/<timeline>  the name that the timeline had when somebody began to drop it; permanent
+//   dropped/<timeline>  the name that the timeline had when somebody began to drop it
 //
 // A timeline is dropped if its record exists and that name, decided afterwards, does not point to it.
 // So a drop that dies between its two writes leaves an intact volume.
@@ -33,7 +33,16 @@ bool IsFreeName(const std::string& value, const v1::NameValue& wire);
 VolumePolicy PolicyOf(const v1::NameValue& wire);
 void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire);
 
-// Two changes of a name's register, as in compute/host/volume_names.h.
+// Whether the register may be deleted once it is old: an empty one, a tombstone, or the drop record of a
+// timeline that is not `stored`. Without `stored`, every drop record stays.
+bool IsObsolete(const std::string& key, const std::string& value,
+                const std::optional<std::set<TimelineId>>& stored);
+
+// Three changes of a name's register, as in compute/host/volume_names.h.
+// A creator's first step. The value is then not empty, which it would be again after a compaction.
+// ALREADY_EXISTS if a volume has the name.
+absl::StatusOr<std::string> MarkFreeName(const std::string& now, const std::string& name,
+                                         uint64_t random);
 // After this the timeline, which must have been made by now, does not get that name any more.
 // ALREADY_EXISTS if it has it.
 absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/core/voters.h"
@@ -20,21 +19,6 @@ namespace {
 constexpr Duration kHealingTimeout = Duration::Seconds(5);  // of each call
 constexpr Duration kElectorateTimeout = Duration::Seconds(1);
 constexpr Duration kListingTimeout = Duration::Seconds(20);
-
-// An attempt that is repeated skips a number, which harms nobody.
-absl::StatusOr<uint32_t> TakeHealingNumber(RegisterClient& registers) {
-  uint32_t number = 0;
-  const auto next = [&number](const std::string& last) -> absl::StatusOr<std::string> {
-    number = 0;
-    if ((!last.empty() && !absl::SimpleAtoi(last, &number)) || number >= quorum::kMaxHealing) {
-      return absl::DataLossError("the register \"healing\" holds no number that can be raised");
-    }
-    return absl::StrCat(++number);
-  };
-  const auto taken = registers.Change(kHealingKey, kHealingTimeout, next);
-  if (!taken.ok()) return taken.status();
-  return number;
-}
 
 // Who votes now. The health of a repairer's turn is older than the turn's earlier steps.
 struct Electorate {
@@ -147,13 +131,15 @@ absl::Status AdmitToSeat(const std::shared_ptr<NodeCalls>& calls, const Electora
   const auto listing = RaiseFloors(calls, now, admission);
   if (!listing.ok()) return listing.status();
   RegisterClient registers(calls);
-  for (const auto& [key, state] : listing->registers) {
+  for (const auto& [key, listed] : listing->registers) {
+    if (listed.IsSettled(RegisterAcceptors(calls->founders(), key))) continue;
     const auto kept = registers.Change(key, kHealingTimeout,
                                        [](const std::string& as_it_is) { return as_it_is; });
     if (!kept.ok()) return kept.status();
   }
   // The old holder may have been one of the four witnesses of another move. Its successor must be too.
   quorum::MergeVoters(admission.floor.voters, listing->voters);
+  admission.floor.floors = listing->floors;
   admission.floor.admit = true;
   return GiveOrders(*calls, {{admission.voter.holder(), admission.floor}}, kHealingTimeout).front();
 }
@@ -177,7 +163,7 @@ absl::Status HealVoter(const std::shared_ptr<NodeCalls>& calls, const ClusterHea
   if (auto enough = CheckQuorumWithout(*calls, now, voter.seat); !enough.ok()) return enough;
   if (voter.healing != 0) return AdmitToSeat(calls, now, AdmissionOf(calls->cluster(), now, voter));
 
-  const auto number = TakeHealingNumber(registers);
+  const auto number = TakeHealingNumber(registers, kHealingTimeout);
   if (!number.ok()) return number.status();
   voter.healing = *number;
   const SeatAdmission wanted = AdmissionOf(calls->cluster(), now, voter);

@@ -2,8 +2,8 @@
 //
 //   0. take a number from the register "healing", and announce it in "admission";
 //   1. the other voters promise that number's ballot floor for every register;
-//   2. every register that they know is decided anew, as it is;
-//   3. the disk gets the same floor and all voters that they knew, and votes.
+//   2. every register that they know is decided anew, as it is, unless a write quorum of them has it;
+//   3. the disk gets their floors and all voters that they knew, and votes.
 //
 // The seat has no vote from step 1 to step 3. Three concurrent moves would leave too few voters to
 // finish any of them, so a healing begins only if it knows of the one that was announced before.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "proto/node.pb.h"
 
@@ -34,6 +35,20 @@ SpreadOrder SpreadFromWire(const v1::NodeOrders::Spread& wire) {
 
 std::string MembersKey(PgId pg) {
   return absl::StrCat(kMembersPrefix, absl::Hex(pg.value(), absl::kZeroPad16));
+}
+
+absl::StatusOr<uint32_t> TakeHealingNumber(RegisterClient& registers, Duration timeout) {
+  uint32_t number = 0;
+  const auto next = [&number](const std::string& last) -> absl::StatusOr<std::string> {
+    number = 0;
+    if ((!last.empty() && !absl::SimpleAtoi(last, &number)) || number >= quorum::kMaxHealing) {
+      return absl::DataLossError("the register \"healing\" holds no number that can be raised");
+    }
+    return absl::StrCat(++number);
+  };
+  const auto taken = registers.Change(kHealingKey, timeout, next);
+  if (!taken.ok()) return taken.status();
+  return number;
 }
 
 std::string EncodeOrders(const StoredOrders& orders) {

@@ -11,11 +11,14 @@
 namespace hexad::compute {
 
 inline constexpr char kOrdersKey[] = "orders";
-inline constexpr char kHealingKey[] = "healing";      // the number of the last healing, in decimal
+inline constexpr char kHealingKey[] = "healing";      // the number of the last floor, in decimal
 inline constexpr char kAdmissionKey[] = "admission";  // the last healing's RaiseFloorRequest
 inline constexpr char kMembersPrefix[] = "members/";
 // "members/" and the PG's id in 16 hex digits. The value is proto::EncodeMembership's.
 std::string MembersKey(PgId pg);
+
+// The next number for a ballot floor. An attempt that is repeated skips one, which does no harm.
+absl::StatusOr<uint32_t> TakeHealingNumber(RegisterClient& registers, Duration timeout);
 
 // The value of the register "orders".
 struct StoredOrders {

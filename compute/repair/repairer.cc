@@ -67,6 +67,7 @@ Repairer::Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options)
       registers_(calls_),
       watch_(options),
       expiry_(options.expiry_period),
+      compactor_(calls_, options.compaction),
       survey_(calls_) {}
 
 RepairState Repairer::Look() {
@@ -98,6 +99,7 @@ RepairTurn Repairer::Turn() {
   if (calls_->stopped()) return turn;
   TakeOrderSteps(*calls_, turn);
   turn.expiry = Expire(turn.state);
+  turn.need_commit = expiry_.need_commit();
   for (const RepairStep& step : StuckOnesLast(turn.state.plan.steps)) {
     if (const auto* decide = std::get_if<DecideStep>(&step)) {
       turn.taken.push_back({step, Decide(*decide)});
@@ -118,6 +120,7 @@ RepairTurn Repairer::Turn() {
     stuck_.push_back(Describe(step));
     break;
   }
+  if (stuck_.empty()) turn.compaction = compactor_.Turn(turn.state.view, turn.state.health);
   turn.pause = PauseAfter(turn);
   return turn;
 }

@@ -14,6 +14,7 @@
 #include "compute/io/register_client.h"
 #include "compute/repair/core/expiry_planner.h"
 #include "compute/repair/core/repair_watch.h"
+#include "compute/repair/register_compactor.h"
 #include "compute/repair/survey.h"
 
 namespace hexad::compute {
@@ -38,6 +39,8 @@ struct RepairTurn {
   std::vector<TakenStep> taken;
   Duration pause;            // until the next turn is due
   absl::Status expiry = {};  // of ordering the nodes to expire history
+  absl::Status compaction = {};
+  std::vector<std::string> need_commit = {};  // see ExpiryPlanner; the caller makes these commits
 };
 
 class Repairer {
@@ -69,6 +72,7 @@ class Repairer {
   RegisterClient registers_;
   RepairWatch watch_;
   ExpiryPlanner expiry_;
+  RegisterCompactor compactor_;
   ClusterSurvey survey_;
   std::vector<std::string> last_steps_;  // of the last turn, described
   std::vector<std::string> stuck_;       // steps that ended a turn, described; the latest last

@@ -18,6 +18,7 @@ RepairThread::RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOpti
       calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
       repairer_(calls_, options),
       metrics_(metrics),
+      empty_commits_(nodes_),
       thread_([this] { Run(); }) {}
 
 RepairThread::~RepairThread() {
@@ -39,6 +40,7 @@ void RepairThread::Run() {
     const RepairTurn turn = repairer_.Turn();
     if (calls_->stopped()) return;
     Log(turn);
+    empty_commits_.Add(turn.need_commit);
     const auto waits = std::ranges::count_if(turn.state.plan.waits, [](const RepairWait& wait) {
       return wait.reason != RepairWait::Reason::kFilling;
     });
@@ -66,6 +68,8 @@ void RepairThread::Log(const RepairTurn& turn) {
   }
   if (!turn.expiry.ok())
     spdlog::warn("expiring history failed, will retry: {}", turn.expiry.ToString());
+  if (!turn.compaction.ok())
+    spdlog::warn("compacting the registers failed, will retry: {}", turn.compaction.ToString());
   // One line for all PGs that wait for the same node and reason.
   for (const RepairWait& wait : turn.state.plan.waits) {
     using Reason = RepairWait::Reason;

@@ -9,6 +9,7 @@
 #include "compute/host/compute_metrics.h"
 #include "compute/io/grpc_node_calls.h"
 #include "compute/repair/repairer.h"
+#include "compute/server/empty_commits.h"
 
 namespace hexad::compute {
 
@@ -32,6 +33,7 @@ class RepairThread {
   const std::shared_ptr<GrpcNodeCalls> calls_;
   Repairer repairer_;
   RepairMetrics metrics_;
+  EmptyCommits empty_commits_;
   std::set<std::string> troubles_;  // of the last turn: each is logged once
   std::thread thread_;
 };

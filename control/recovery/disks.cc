@@ -52,6 +52,8 @@ absl::Status SurveyRegisters(compute::NodeCalls& calls, SurveyedNode& node) {
     // An order of a killed run or of a repairer has changed its cluster id or vote since its report.
     if (absl::IsFailedPrecondition(page.status()))
       return absl::AbortedError(page.status().message());
+    if (page.ok() && page->floors.forgotten != node.report->floors.forgotten)
+      return absl::AbortedError(node.node.value() + " has just compacted its registers");
     if (!page.ok() || page->entries.empty()) return page.status();
     ask.after = page->entries.rbegin()->first;
     node.registers.merge(page->entries);

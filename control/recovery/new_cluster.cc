@@ -47,8 +47,9 @@ absl::StatusOr<RegisterValues> FirstValues(const Plan& plan) {
 
 // A register that has a higher ballot was decided in the new cluster, and keeps its value.
 absl::Status GiveRegisters(compute::NodeCalls& calls, const NodeId& voter,
-                           const RegisterValues& values) {
-  quorum::RaiseFloor floor{.cluster = calls.cluster(), .voters = {}};
+                           const RegisterValues& values, uint32_t forgotten) {
+  quorum::RaiseFloor floor{
+      .cluster = calls.cluster(), .voters = {}, .floors = {.forgotten = forgotten}};
   const auto healing = values.find(compute::kHealingKey);
   if (healing != values.end() && !absl::SimpleAtoi(healing->second, &floor.healing)) {
     return absl::DataLossError("the plan's ballot floor is not a number: " + healing->second);
@@ -67,6 +68,9 @@ absl::Status GiveRegisters(compute::NodeCalls& calls, const NodeId& voter,
 absl::Status StageDisks(RecoveryHost& host, const Plan& plan, const DiskReports& reports) {
   const auto values = FirstValues(plan);
   if (!values.ok()) return values.status();
+  // A disk that gets a seat again may still store what the others have forgotten.
+  quorum::RegisterFloors floors;
+  for (const auto& [node, report] : reports) floors.Raise(report.floors);
   for (const auto& [node, report] : reports) {
     const ClusterId staging = report.cluster == plan.to ? plan.to : StagingId(plan.to, node);
     const auto calls = host.Connect(staging, plan.Roster());
@@ -75,7 +79,7 @@ absl::Status StageDisks(RecoveryHost& host, const Plan& plan, const DiskReports&
     absl::Status staged = GiveAll(*calls, {{node, move}});
     // A repairer may have moved a vote since its disk entered the new cluster.
     const bool votes = plan.FindNode(node)->founder && (staging != plan.to || report.votes);
-    if (staged.ok() && votes) staged = GiveRegisters(*calls, node, *values);
+    if (staged.ok() && votes) staged = GiveRegisters(*calls, node, *values, floors.forgotten);
     if (!staged.ok()) return staged;
   }
   return absl::OkStatus();

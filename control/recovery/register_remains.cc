@@ -15,12 +15,21 @@
 namespace hexad::control {
 namespace {
 
+quorum::RegisterFloors HighestFloors(const Survey& survey) {
+  quorum::RegisterFloors floors;
+  for (const SurveyedNode& node : survey.nodes) {
+    if (node.report.has_value()) floors.Raise(node.report->floors);
+  }
+  return floors;
+}
+
 // Its floor lies above every ballot and every floor that a survivor knows. A survivor may have met
 // either one and missed the healing's number.
 uint64_t NextHealing(const Survey& survey, const compute::ClusterHealth& health,
                      const std::string& registered) {
   uint64_t last = 0;
   if (!absl::SimpleAtoi(registered, &last)) last = 0;
+  last = std::max<uint64_t>(last, HighestFloors(survey).promised);
   for (const quorum::Voter& voter : health.voters) {
     last = std::max<uint64_t>(last, voter.healing);
   }
@@ -65,6 +74,7 @@ std::map<std::string, quorum::RegisterState> PlannedStates(const Plan& plan) {
 
 // An empty value counts as well, or the older one of another survivor would come back.
 std::map<std::string, std::string> NewestValues(const Survey& survey,
+                                                const compute::ClusterHealth& health,
                                                 const std::optional<Plan>& unfinished) {
   std::map<std::string, quorum::RegisterState> newest;
   if (unfinished.has_value()) newest = PlannedStates(*unfinished);
@@ -75,7 +85,12 @@ std::map<std::string, std::string> NewestValues(const Survey& survey,
     }
   }
   std::map<std::string, std::string> values;
-  for (auto& [key, state] : newest) values[key] = std::move(state.value);
+  const quorum::RegisterFloors floors = HighestFloors(survey);
+  for (auto& [key, state] : newest) {
+    // Without a read quorum, all survivors may have missed the ballot that kept a register in use.
+    const bool is_forgotten = floors.Forgets(state) && AcceptorsOf(key, health).CanRead();
+    values[key] = is_forgotten ? "" : std::move(state.value);
+  }
   return values;
 }
 
@@ -119,7 +134,7 @@ absl::StatusOr<RegisterRemains> RegistersOf(const Survey& survey,
                                             const std::map<PgId, PgRemains>& pgs,
                                             const std::optional<Plan>& unfinished) {
   RegisterRemains registers;
-  registers.values = NewestValues(survey, unfinished);
+  registers.values = NewestValues(survey, health, unfinished);
   std::string& healing = registers.values[compute::kHealingKey];
   healing = absl::StrCat(NextHealing(survey, health, healing));
   for (const auto& [id, pg] : pgs) {

@@ -251,6 +251,16 @@ size_t Path::FirstOfTimeline(size_t i) const {
   return last == nullptr ? i : FirstOn(last)->size - 1;
 }
 
+const Path::Closed::Item* Path::EndOfParent() const {
+  const Closed::Item* last = closed_.last();
+  return last == nullptr || last->value.step.timeline != newest_.timeline ? last
+                                                                          : EndOfParent(last);
+}
+
+const Path::Closed::Item* Path::EndOfParent(const Closed::Item* step) {
+  return FirstOn(step)->before.get();
+}
+
 bool Path::Crosses(TimelineId timeline) const {
   return !empty() && (newest_.timeline == timeline || LastOn(closed_.last(), timeline) != nullptr);
 }

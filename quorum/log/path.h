@@ -132,6 +132,9 @@ class Path {
   size_t CountUpTo(TimelineId timeline, EpochId epoch) const;
   // The first step of the timeline that step `i` is on. O(1) for a timeline that is no clone.
   size_t FirstOfTimeline(size_t i) const;
+  // The last step before the newest timeline, or before that of `step`; nullptr if there is none.
+  const Closed::Item* EndOfParent() const;
+  static const Closed::Item* EndOfParent(const Closed::Item* step);
   bool Crosses(TimelineId timeline) const;
   // What a position learned under `epoch` ("everything up to here") means on this path: cut at the
   // fork of that epoch's child; None() if the path does not pass through it.

@@ -208,6 +208,13 @@ std::vector<Inherited> InheritedBy(const PgPath& path) {
   return inherited;
 }
 
+bool HasBranchAbove(const PgPath& history, Lsn vdl) {
+  return vdl < history.path.newest().first_lsn &&
+         std::any_of(
+             history.branches.begin(), history.branches.end(),
+             [vdl](const Branch& branch) { return branch.end.at > vdl; });
+}
+
 PgPath WithoutRecords(const PgPath& path) {
   Path::Emptied emptied;
   PgPath without{path.path.WithoutTails(emptied), {}};

@@ -95,6 +95,9 @@ struct Inherited {
 // timeline that is no clone.
 std::vector<Inherited> InheritedBy(const PgPath& path);
 
+// Such a branch cannot expire before the next commit, because R never exceeds the VDL.
+bool HasBranchAbove(const PgPath& history, Lsn vdl);
+
 // The same history for a PG that has been part of none yet: no fork left a record in it.
 PgPath WithoutRecords(const PgPath& path);
 

@@ -66,6 +66,17 @@ void RegisterProposer::Accepted(int member, bool granted, const RegisterState& s
   if (write_.SatisfiedBy(accepted_)) phase_ = Phase::kDone;
 }
 
+void RegisterFloors::Raise(const RegisterFloors& other) {
+  forgotten = std::max(forgotten, other.forgotten);
+  promised = std::max({promised, other.promised, forgotten});
+}
+
+RegisterState RegisterFloors::Apply(RegisterState state) const {
+  state.promised = std::max(state.promised, BallotFloor(promised));
+  if (!Forgets(state)) return state;
+  return {state.promised, BallotFloor(forgotten), ""};
+}
+
 void MergeVoters(std::vector<Voter>& voters, const std::vector<Voter>& more) {
   for (const Voter& voter : more) {
     const auto known = std::ranges::lower_bound(voters, voter.seat, {}, &Voter::seat);

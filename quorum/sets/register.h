@@ -47,6 +47,20 @@ inline constexpr Ballot BallotFloor(uint32_t healing) { return {uint64_t{healing
 inline constexpr uint64_t HealingOf(Ballot ballot) { return ballot.number >> 32; }
 inline constexpr uint32_t kMaxHealing = (kMaxBallotNumber >> 32) - 1;
 
+// What holds for all registers of a disk at once, as arguments of BallotFloor. Both only rise.
+struct RegisterFloors {
+  uint32_t promised = 0;
+  // At most `promised`. Every register in use was decided at or above it, so a value that was accepted
+  // below it counts as empty, on every disk (compute/repair/core/register_compaction.h).
+  uint32_t forgotten = 0;
+
+  void Raise(const RegisterFloors& other);
+  bool Forgets(const RegisterState& state) const { return state.accepted < BallotFloor(forgotten); }
+  // The state by which a ballot is judged. An empty value at the floor outranks a stale disk's value.
+  RegisterState Apply(RegisterState state) const;
+  friend bool operator==(const RegisterFloors&, const RegisterFloors&) = default;
+};
+
 // The disk that holds a seat since a healing. A seat is one vote, named after its founder. Until its
 // first healing it has no entry, and the founder's first disk holds it.
 struct Voter {

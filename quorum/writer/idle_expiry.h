@@ -20,12 +20,13 @@ class IdleExpiry {
   IdleExpiry(Duration pause, Duration min_outage) : pause_(pause), min_outage_(min_outage) {}
 
   void SetRetention(const Retention& retention) {
-    ages_.SetWindow(Duration::Millis(retention.window_ms));
+    window_ = Duration::Millis(retention.window_ms);
+    ages_.SetWindow(window_);
   }
   void BeginEpoch(const Retention& retention, Lsn vdl, Instant now) {
     SetRetention(retention);
     ages_.BeginEpoch(vdl, now);
-    last_activity_ = now;
+    epoch_began_ = last_activity_ = now;
     requested_ = Lsn::None();
   }
   void Committed(Lsn vdl, Instant now) {
@@ -44,6 +45,8 @@ class IdleExpiry {
     const Duration pause = requested_ > retained_from ? kRetryAfter : pause_;
     return std::max(ages_.Passes(retained_from), last_activity_ + pause);
   }
+  // When an epoch without a commit makes an empty one, so that a backtrack's branch can expire.
+  Instant EmptyCommitDeadline() const { return epoch_began_ + std::max(window_, kRetryAfter); }
   // The R to request.
   Lsn Next(Instant now) {
     last_activity_ = now;
@@ -56,6 +59,8 @@ class IdleExpiry {
   Duration min_outage_;
   std::optional<Instant> outage_since_;
   CommitAges ages_;
+  Duration window_;
+  Instant epoch_began_;
   Instant last_activity_;
   Lsn requested_;
 };

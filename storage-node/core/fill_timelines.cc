@@ -199,7 +199,7 @@ absl::StatusOr<bool> MatchTimelines::Advance(FillSite& site) {
     matching.only_promises = matching.only_promises && same_log;
   }
   if (!matching.only_promises || !matching.added.empty() || !matching.erased.empty()) {
-    for (auto& [id, timeline] : here) timeline.held = true;
+    for (const auto& [id, timeline] : here) here.At(id).held = true;
     if (!site.turn().is_at_rest()) return false;
   } else if (matching.updated.empty()) {
     return true;

@@ -57,9 +57,9 @@ void NodeCore::Step(const Input& in, Instant now, Effects& out) {
     if (hot_bytes_ >= 2 * options_.hot_log_limit_bytes && !coalescing_failed_) MaybeCoalesce(out);
     AdvanceChanges(now, out);
   }
-  if (sweeps_.has_turn()) MaybeSweep(out);
+  if (sweeps_.has_turn()) MaybeSweep(now, out);
   MaybeCoalesce(out);
-  MaybeSweep(out);
+  MaybeSweep(now, out);
 }
 
 Instant NodeCore::NextDeadline() const {
@@ -69,6 +69,11 @@ Instant NodeCore::NextDeadline() const {
 }
 
 bool NodeCore::overloaded() const { return hot_bytes_ >= options_.hot_log_limit_bytes / 4 * 3; }
+
+size_t NodeCore::uncoalesced_bytes(PgId pg) const {
+  const Segment* segment = Find(pg);
+  return segment == nullptr ? 0 : segment->hot_bytes();
+}
 
 Segment* NodeCore::Find(PgId pg) const {
   const auto segment = segments_.find(pg);
@@ -350,11 +355,12 @@ void NodeCore::StartCoalescing(CoalescePlan plan, Effects& out) {
 
 void NodeCore::On(const DiskSpaceChanged& space, Instant now, Effects&) {
   sweeps_.SetDiskLow(space.low, now);
+  for (const auto& [pg, segment] : segments_) segment->timelines().ActivateAll();
 }
 
-void NodeCore::MaybeSweep(Effects& out) {
+void NodeCore::MaybeSweep(Instant now, Effects& out) {
   if (coalescing_.has_value() || reserved_) return;
-  if (auto plan = sweeps_.Next(segments_, dropping_)) StartCoalescing(*std::move(plan), out);
+  if (auto plan = sweeps_.Next(segments_, dropping_, now)) StartCoalescing(*std::move(plan), out);
 }
 
 void NodeCore::MaybeCoalesce(Effects& out) {
@@ -403,9 +409,12 @@ void NodeCore::On(const Coalesced& coalesced, Instant now, Effects& out) {
               });
   StartWaitingDrops(now, out);
   Outlet outlet(*this, out);
-  for (auto& [id, segment] : segments_) {
-    if (!dropping_.contains(id)) segment->gossip().GoOn(outlet);
-  }
+  std::erase_if(waiting_for_room_, [&](PgId waiting) {
+    Segment* other = Find(waiting);
+    if (other == nullptr) return !dropping_.contains(waiting);
+    other->gossip().GoOn(outlet);
+    return !other->gossip().may_wait();
+  });
 }
 
 // --- state ---------------------------------------------------------------------------------------

@@ -95,7 +95,7 @@ struct SegmentDescription {
   uint64_t pages_seen = 0;  // one more than the highest page that any record named; 0 = none
   std::string name;         // as its manifest says, at a timeline's first PG
   // A clone's: the timelines whose records its history holds, oldest first, and where it left the
-  // last of them. Empty for a volume that is no clone.
+  // last of them. Empty for a volume that is no clone, or is dropped.
   std::vector<TimelineId> ancestors;
   Lsn forked_at;
   bool dropped = false;  // kept for its clones alone; it answers nobody
@@ -149,6 +149,7 @@ class NodeCore {
   const std::vector<quorum::RosterNode>& roster() const { return identity_.roster; }
   const std::vector<quorum::Voter>& voters() const { return identity_.voters; }
   const NodeId& seat() const { return identity_.seat; }
+  quorum::RegisterFloors floors() const { return identity_.floors(); }
   // FAILED_PRECONDITION unless this disk votes in that cluster: then its registers prove nothing.
   // With `salvage`, a quarantined disk passes.
   absl::Status CheckVoter(ClusterId cluster, bool salvage = false) const;
@@ -168,6 +169,7 @@ class NodeCore {
   // that append until the coalescer has caught up.
   bool overloaded() const;
   size_t uncoalesced_bytes() const { return hot_bytes_; }
+  size_t uncoalesced_bytes(PgId pg) const;
 
  private:
   class Outlet;
@@ -259,7 +261,7 @@ class NodeCore {
   void VisitSegments(Instant now, Effects& out);
   // Starts a coalescing if one is due and none is under way: one at a time per node.
   void MaybeCoalesce(Effects& out);
-  void MaybeSweep(Effects& out);
+  void MaybeSweep(Instant now, Effects& out);
   void StartCoalescing(CoalescePlan plan, Effects& out);
   // The coalescer's or the scrub's last write would come after a drop and bring something back.
   bool MustWait(const DropSegmentsAsked& asked, Instant now, Effects& out);
@@ -313,6 +315,7 @@ class NodeCore {
   IdlePace pace_;
   std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
   std::set<PgId> changing_;                 // segments that fill, rebuild, or give their data up
+  std::set<PgId> waiting_for_room_;         // includes each segment whose gossip waits for it
   FillShare fill_share_;
 };
 

@@ -207,7 +207,10 @@ absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::Ra
   };
   NodeIdentity next = old;
   quorum::MergeVoters(next.voters, order.voters);
-  next.healing = std::max(next.healing, order.healing);
+  quorum::RegisterFloors floors = old.floors();
+  floors.Raise(order.floors);
+  next.forgotten = floors.forgotten;
+  next.healing = std::max(floors.promised, order.healing);
   for (const quorum::Voter& voter : next.voters)
     next.healing = std::max(next.healing, voter.healing);
   if (next.healing > quorum::kMaxHealing) {
@@ -229,6 +232,11 @@ absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::Ra
   next.votes = true;
   next.seat = admitted->seat == self.node ? NodeId() : admitted->seat;
   return next;
+}
+
+// One with a later promise stays until the next compaction.
+bool IsDeletable(const quorum::RegisterState& state, const quorum::RegisterFloors& floors) {
+  return floors.Forgets(state) && state.promised <= quorum::BallotFloor(floors.forgotten);
 }
 
 absl::Status MovedAway(const NodeId& node) {
@@ -260,7 +268,7 @@ void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
   PersistIdentity({asked.call, {}, /*forms=*/false, std::move(status)}, out);
 }
 
-// The ballot floor stays: the registers here keep their ballots.
+// The ballot floors stay: the registers here keep their ballots.
 void NodeCore::On(const ReformAsked& asked, Instant, Effects& out) {
   const quorum::Reform& order = asked.order;
   absl::Status status = CheckCluster(identity_.cluster == order.to ? order.to : order.from);
@@ -273,8 +281,13 @@ void NodeCore::On(const ReformAsked& asked, Instant, Effects& out) {
     return PersistIdentity({asked.call, {}, /*forms=*/false, MovedAway(options_.node)}, out);
   }
   const quorum::RosterNode self{options_.node, options_.az, options_.incarnation};
-  latest_identity_ = NodeIdentity{
-      order.to, order.roster, std::ranges::count(order.roster, self) > 0, latest_identity_.healing};
+  latest_identity_ = NodeIdentity{order.to,
+                                  order.roster,
+                                  std::ranges::count(order.roster, self) > 0,
+                                  latest_identity_.healing,
+                                  {},
+                                  {},
+                                  latest_identity_.forgotten};
   PersistIdentity({asked.call, {}, /*forms=*/false, absl::OkStatus()}, out);
 }
 
@@ -282,11 +295,22 @@ void NodeCore::PersistIdentity(IdentityWait wait, Effects& out) {
   wait.identity = latest_identity_;
   StoreBatch batch;
   batch.ops.push_back(PutMeta{std::string(kIdentityKey), Encode(wait.identity)});
+  if (wait.identity.forgotten > identity_.forgotten) {
+    for (const auto& [key, reg] : registers_) {
+      if (IsDeletable(reg.latest, wait.identity.floors()))
+        batch.ops.emplace_back(DropMeta{RegisterKey(key)});
+    }
+  }
   PersistFor(std::move(wait), std::move(batch), out);
 }
 
 void NodeCore::Finish(IdentityWait& wait, bool persisted, Effects& out) {
   if (persisted) {
+    const auto is_deleted = [floors = wait.identity.floors()](const auto& entry) {
+      return IsDeletable(entry.second.latest, floors);
+    };
+    if (wait.identity.forgotten > identity_.forgotten && std::erase_if(registers_, is_deleted) > 0)
+      SOMETIMES(registers_are_forgotten);
     identity_ = std::move(wait.identity);
   } else {
     wait.then = absl::ResourceExhaustedError("disk full");
@@ -320,8 +344,8 @@ void NodeCore::On(const RegisterAsked& asked, Instant, Effects& out) {
   }
   Register& reg = registers_[asked.key];
   // A healing's floor is a promise for every register, known or not.
-  reg.latest.promised =
-      std::max(reg.latest.promised, quorum::BallotFloor(latest_identity_.healing));
+  reg.latest =
+      quorum::RegisterFloors{latest_identity_.healing, identity_.forgotten}.Apply(reg.latest);
   auto next = asked.accept.has_value() ? quorum::OnAccept(reg.latest, asked.ballot, *asked.accept)
                                        : quorum::OnPrepare(reg.latest, asked.ballot);
   if (!next.has_value()) {

@@ -44,6 +44,7 @@ void NodeCore::WithSegment(Segment& segment, Effects& out, Act act) {
   act(segment, outlet);
   hot_bytes_ = hot_bytes_ - before + segment.hot_bytes();
   if (segment.has_work()) changing_.insert(segment.config().membership.pg);
+  if (segment.gossip().may_wait()) waiting_for_room_.insert(segment.config().membership.pg);
 }
 
 }  // namespace hexad::storage_node

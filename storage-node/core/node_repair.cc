@@ -250,6 +250,7 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.votes = identity_.votes;
   report.seat = identity_.seat;
   report.voters = identity_.voters;
+  report.floors = identity_.floors();
   for (const auto& [peer, since] : silent_since_) report.silent.push_back({peer, now - since});
   if (!with_segments) return report;
   for (const auto& [pg, segment] : segments_) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/core/idle/dormancy.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -71,9 +72,9 @@ void Segment::Done(AfterRepair& then, SegmentOutlet& out) {
 
 void Segment::StreamClosed(ConnId conn) {
   followers_.StreamClosed(conn);
-  for (auto& [id, timeline] : timelines_) {
-    if (timeline.writer_conn == conn) timeline.writer_conn.reset();
-    if (timeline.begin_conn == conn) timeline.begin_conn.reset();
+  for (const auto& [id, timeline] : timelines_.active()) {
+    if (timeline->writer_conn == conn) timeline->writer_conn.reset();
+    if (timeline->begin_conn == conn) timeline->begin_conn.reset();
   }
 }
 
@@ -307,6 +308,12 @@ void Segment::Read(CallId call, const quorum::ReadPage& read, SegmentOutlet& out
   plan.takes_any_form = read.takes_any_form && !read.digest_only;
   plan.digest_only = read.digest_only;
   log.PlanRead(path->path, read.read_point, plan, timelines_.AncestorsOf(path->path));
+  // Each timeline in the plan costs a search, and a chain of dropped parents has many.
+  std::erase_if(plan.visible, [&](const LsnRange& range) {
+    const SegmentTimeline* ancestor = timelines_.Find(range.timeline);
+    return ancestor != nullptr && !ancestor->held &&
+           ancestor->sweep.FoundNoVersion(read.page, ancestor->log.coalesced());
+  });
   out.Emit(ServeRead{call, std::move(plan)});
 }
 
@@ -372,7 +379,7 @@ bool Segment::MayServe(const ReadPlan& plan) const {
 
 size_t Segment::hot_bytes() const {
   size_t bytes = 0;
-  for (const auto& [id, timeline] : timelines_) bytes += timeline.log.hot_bytes();
+  for (const auto& [id, timeline] : timelines_.active()) bytes += timeline->log.hot_bytes();
   return bytes;
 }
 
@@ -405,13 +412,16 @@ void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const 
     d.first_page = timelines_.config().first_page;
     d.page_count = timelines_.config().page_count;
     d.page_size = timelines_.config().page_size;
-    d.pages_seen = timelines_.PagesSeen(timeline.log);
+    d.pages_seen =
+        timeline.dropped ? timeline.log.pages_seen() : timelines_.PagesSeen(timeline.log);
     if (timeline.manifest.has_value()) d.name = timeline.manifest->name;
-    for (const quorum::Inherited& from : quorum::InheritedBy(timeline.log.begun())) {
+    std::vector<quorum::Inherited> inherited;
+    if (!timeline.dropped) inherited = quorum::InheritedBy(timeline.log.begun());
+    for (const quorum::Inherited& from : inherited) {
       d.ancestors.push_back(from.timeline());
       d.forked_at = from.end.at;
       const SegmentTimeline* ancestor = timelines_.Alive(from.timeline());
-      if (ancestor == nullptr || timeline.released || timeline.dropped) continue;
+      if (ancestor == nullptr || timeline.released) continue;
       if (ancestor->manifest.has_value() && ancestor->retained == from.end.at) {
         d.held_ancestors.push_back(from.timeline());
       }
@@ -432,6 +442,8 @@ void Segment::CheckInvariants() const {
   for (const auto& [id, timeline] : timelines_) {
     INVARIANT(timeline.log.begun().path.epoch() <= timeline.promised_durably);
     INVARIANT(timeline.promised_durably <= timeline.promised);
+    INVARIANT(timeline.dormant != timelines_.active().contains(id));
+    INVARIANT(!timeline.dormant || !HasPendingWork(timelines_, timeline));
     timeline.log.CheckInvariants();
   }
 }

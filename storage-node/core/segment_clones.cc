@@ -192,7 +192,9 @@ void SegmentClones::KeepForClones() {
   }
   for (const auto& [id, creation] : creating_) see(creation.history, /*released=*/false);
   for (const Inherited& pin : pins_) keep(pin);
-  for (auto& [id, timeline] : timelines_) {
+  for (const auto& [id, copy] : timelines_) {
+    if (copy.log.clones() == seen[id] && copy.unreleased_forks == unreleased[id]) continue;
+    SegmentTimeline& timeline = timelines_.At(id);
     timeline.log.KeepFor(std::move(seen[id]));
     timeline.unreleased_forks = std::move(unreleased[id]);
   }
@@ -235,7 +237,7 @@ TimelineDrop SegmentClones::PlanDrop(TimelineId id, StoreBatch& batch) {
   for (const Inherited& pin : pins_) needed.insert(pin.timeline());
   TimelineDrop plan;
   const PgId pg = timelines_.pg();
-  for (auto& [other, timeline] : timelines_) {
+  for (const auto& [other, timeline] : timelines_) {
     if (other != id && !timeline.dropped) continue;
     if (needed.contains(other)) {
       if (timeline.dropped) continue;
@@ -243,7 +245,7 @@ TimelineDrop SegmentClones::PlanDrop(TimelineId id, StoreBatch& batch) {
       batch.ops.push_back(PutMeta{DroppedKey(pg, other), ""});
     } else {
       plan.erase.push_back(other);
-      timeline.dropping = true;
+      timelines_.At(other).dropping = true;
       batch.ops.push_back(DropTimeline{pg, other});
     }
   }
@@ -251,16 +253,18 @@ TimelineDrop SegmentClones::PlanDrop(TimelineId id, StoreBatch& batch) {
 }
 
 void SegmentClones::FinishDrop(TimelineId id, const TimelineDrop& plan, bool persisted) {
-  for (auto& [other, timeline] : timelines_) {
-    if (other != id && !timeline.dropped) continue;
-    timeline.dropping = false;
-    timeline.asking = false;  // what a peer answers meanwhile is nobody's
+  for (const auto& [other, timeline] : timelines_.active()) {
+    if (other != id && !timeline->dropped) continue;
+    timeline->dropping = false;
+    timeline->asking = false;  // what a peer answers meanwhile is nobody's
   }
   if (!persisted) return;
   for (const TimelineId gone : plan.erase) timelines_.Erase(gone);
   if (plan.retire) timelines_.At(id).dropped = true;
   KeepForClones();
-  if (plan.retire) timelines_.At(id).log.Retire();
+  if (!plan.retire) return;
+  timelines_.At(id).log.Retire();
+  timelines_.ActivateAll();  // a clone of a dropped parent is swept anew
 }
 
 }  // namespace hexad::storage_node

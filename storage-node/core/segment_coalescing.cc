@@ -5,6 +5,7 @@
 #include "quorum/base/check.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/base/marks.h"
+#include "storage-node/core/idle/dormancy.h"
 #include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
 #include "storage-node/log/undone_log.h"
@@ -15,8 +16,8 @@ namespace hexad::storage_node {
 // comes when a quarter of the steps is new, and each step bears a small part of its cost.
 bool SegmentCoalescing::HasLongPath() const {
   constexpr size_t kLongPath = 32;
-  return std::any_of(timelines_.begin(), timelines_.end(), [](const auto& entry) {
-    const TimelineLog& log = entry.second.log;
+  return std::ranges::any_of(timelines_.active(), [](const auto& entry) {
+    const TimelineLog& log = entry.second->log;
     const quorum::Path& path = log.begun().path;
     return path.size() > kLongPath && log.hot_bytes() > 0 &&
            log.coalesced() < path.closed()[path.size() - 1 - path.size() / 4].tail;
@@ -24,8 +25,8 @@ bool SegmentCoalescing::HasLongPath() const {
 }
 
 bool SegmentCoalescing::IsUrgent() const {
-  return HasLongPath() || std::ranges::any_of(timelines_, [](const auto& entry) {
-           return entry.second.log.coalesced() < entry.second.awaited;
+  return HasLongPath() || std::ranges::any_of(timelines_.active(), [](const auto& entry) {
+           return entry.second->log.coalesced() < entry.second->awaited;
          });
 }
 
@@ -49,18 +50,18 @@ size_t SegmentCoalescing::DueAt(const TimelineLog& log, size_t bytes) const {
 }
 
 bool SegmentCoalescing::IsDue(size_t bytes) const {
-  return std::any_of(timelines_.begin(), timelines_.end(), [&](const auto& entry) {
-    const TimelineLog& log = entry.second.log;
+  return std::ranges::any_of(timelines_.active(), [&](const auto& entry) {
+    const TimelineLog& log = entry.second->log;
     return log.hot_bytes() >= DueAt(log, bytes);
   });
 }
 
 std::optional<CoalescePlan> SegmentCoalescing::Plan(size_t bytes) {
   std::vector<std::pair<size_t, TimelineId>> by_size;
-  for (const auto& [id, timeline] : timelines_) {
-    if (IsBusy(timeline)) continue;
-    const size_t hot = timeline.log.hot_bytes();
-    if (hot >= DueAt(timeline.log, bytes)) by_size.emplace_back(hot, id);
+  for (const auto& [id, timeline] : timelines_.active()) {
+    if (IsBusy(*timeline)) continue;
+    const size_t hot = timeline->log.hot_bytes();
+    if (hot >= DueAt(timeline->log, bytes)) by_size.emplace_back(hot, id);
   }
   std::sort(by_size.rbegin(), by_size.rend());
   for (const auto& [hot, id] : by_size) {
@@ -110,12 +111,16 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.hot_mib = log.hot_bytes() >> 20;
   inputs.epoch = log.begun().path.epoch();
   inputs.dropped = timeline->dropped;
-  inputs.parent_dropped =
-      !ancestors.empty() && timelines_.At(ancestors.back()->begun().path.timeline()).dropped;
+  const SegmentTimeline* parent = ParentOf(timelines_, log.begun().path);
+  inputs.parent_dropped = parent != nullptr && parent->dropped;
   inputs.freeable_pages = timeline->freeable.size();
   inputs.disk_low = disk_low;
   plan.sweep = timeline->sweep.Start(inputs, trigger);
   if (plan.sweep == SweepMode::kNone) return std::nullopt;
+  if (IsEmptyClone(*timeline)) {
+    timeline->sweep.Finish(SweepResult());
+    return std::nullopt;
+  }
   if (inputs.parent_dropped) plan.inherited_up_to = log.InheritedUpTo();
   plan.freeable = timeline->freeable;
   if (!timelines_.config().membership.replacing.empty()) SOMETIMES(sweep_during_a_replacement);

@@ -5,7 +5,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
-#include "storage-node/core/idle/gossip_summaries.h"
+#include "storage-node/core/idle/dormancy.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -58,16 +58,15 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
   const auto& members = timelines_.config().membership.members;
   if (members.size() < 2 || !timelines_.serves()) return 0;
   int asked = 0;
-  for (auto& [id, timeline] : timelines_) {
+  for (const auto& [id, active] : timelines_.active()) {
+    SegmentTimeline& timeline = *active;
     if (now >= timeline.leased_until.value_or(Instant::Never())) timelines_.Lease(timeline, {});
     if (timeline.asking || timeline.dropping || now < timeline.gossip_due) continue;
     const TimelineLog& log = timeline.log;
     if (timeline.dropped && !log.is_damaged()) continue;
     const bool lacks_branch = log.BranchesWholeTo() < Lsn::Max();
-    bool behind = log.has_gap() || lacks_branch || BUGGIFY(gossip_although_whole);
-    for (const auto& [peer, scl] : timeline.peer_scl) behind = behind || scl > log.scl();
-    const bool confirmed =
-        !behind && !log.is_damaged() && timeline.confirmed_digest == GossipDigest(timelines_, log);
+    bool behind = IsBehind(timeline) || BUGGIFY(gossip_although_whole);
+    const bool confirmed = !behind && IsConfirmed(timelines_, timeline);
     // Only a hint: the VDL is also above the SCL if the last commit went to another PG.
     behind = behind || (!confirmed && log.vdl_heard() > log.scl());
     const bool moving = log.scl() != timeline.scl_at_last_gossip;
@@ -115,6 +114,9 @@ void SegmentGossip::Answer(CallId call, const quorum::GossipAsk& ask, SegmentOut
   // and may have what follows.
   const auto theirs = quorum::HistoryOf(begun, ask.to.epoch);
   if (!theirs.has_value()) {
+    // A dormant copy would not learn of that epoch from summaries while its writer is busy.
+    const bool is_member = timelines_.config().membership.IndexOf(ask.asker).has_value();
+    if (is_member && ask.to.epoch > begun.path.epoch()) timeline.differing_peers.insert(ask.asker);
     return refuse(RefusalReason::kStaleEpoch, "that epoch is not on this segment's history");
   }
   if (ask.to.epoch == begun.path.epoch()) {
@@ -221,7 +223,9 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
     LearnFrom(fill, proven, timeline, then, batch);
   }
   if (batch.ops.empty()) {
-    if (cut_short) timeline.more_at = {answered.peer, then.rest};
+    if (!cut_short) return;
+    timeline.more_at = {answered.peer, then.rest};
+    may_wait_ = true;
     return;
   }
   timeline.asking = true;  // until they are durable
@@ -329,9 +333,13 @@ void SegmentGossip::Done(AfterGossip& then, SegmentOutlet& out) {
 // What the coalescer waits for comes boxcar by boxcar then, each of which would otherwise take a
 // period. That can cost the peer two full answers for each boxcar.
 void SegmentGossip::GoOn(SegmentOutlet& out) {
-  if (!timelines_.serves()) return;
-  for (auto& [id, timeline] : timelines_) {
-    if (timeline.asking || timeline.dropping || !timeline.more_at.has_value()) continue;
+  may_wait_ = !timelines_.serves();
+  if (may_wait_) return;
+  for (const auto& [id, active] : timelines_.active()) {
+    SegmentTimeline& timeline = *active;
+    if (!timeline.more_at.has_value()) continue;
+    may_wait_ = true;
+    if (timeline.asking || timeline.dropping) continue;
     const auto [peer, rest] = *timeline.more_at;
     const bool needs_room = rest != GossipRest::kAtOnce || timeline.coalescing;
     if (needs_room && !out.MayTake(/*closes_gap=*/rest != GossipRest::kWithRoom)) continue;

@@ -11,6 +11,7 @@
 
 #include "quorum/base/prng.h"
 #include "quorum/messages.h"
+#include "storage-node/core/idle/gossip_summaries.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_timelines.h"
 
@@ -27,6 +28,9 @@ class SegmentGossip {
   void Done(AfterGossip& then, SegmentOutlet& out);
   // Goes on with what ended for want of room, now that there may be some.
   void GoOn(SegmentOutlet& out);
+  // False if GoOn has nothing to do.
+  bool may_wait() const { return may_wait_; }
+  const std::vector<DormantDigests::Copy>& dormant_digests() { return digests_.Of(timelines_); }
 
  private:
   // What a peer has told about itself with a fill of the head.
@@ -57,6 +61,8 @@ class SegmentGossip {
   void Ask(TimelineId id, SegmentTimeline& timeline, const NodeId& peer, SegmentOutlet& out);
 
   SegmentTimelines& timelines_;
+  DormantDigests digests_;
+  bool may_wait_ = false;  // true whenever a timeline has `more_at`
 };
 
 }  // namespace hexad::storage_node

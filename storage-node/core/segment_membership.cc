@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "quorum/base/marks.h"
-#include "storage-node/core/rebuild/copy_reports.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -100,9 +99,9 @@ quorum::SegmentReport SegmentMembership::Report(Instant now) const {
   quorum::SegmentReport report;
   report.membership = config.membership;
   report.shape = {config.page_size, config.first_page, config.page_count};
-  report.timelines = static_cast<uint32_t>(std::distance(timelines_.begin(), timelines_.end()));
+  report.timelines = static_cast<uint32_t>(timelines_.size());
   if (fill_ != nullptr) report.fill = fill_->Progress(now);
-  if (fill_ == nullptr) ReportCopies(timelines_, now, report);
+  if (fill_ == nullptr) reporter_.Report(timelines_, now, report);
   return report;
 }
 

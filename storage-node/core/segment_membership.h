@@ -14,6 +14,7 @@
 
 #include "quorum/node_messages.h"
 #include "storage-node/core/fill.h"
+#include "storage-node/core/rebuild/copy_reports.h"
 #include "storage-node/core/segment_clones.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_timelines.h"
@@ -68,6 +69,7 @@ class SegmentMembership {
   std::unique_ptr<Fill> fill_;
   bool letting_go_ = false;
   bool erasing_ = false;  // the batch that lets go is on its way
+  mutable CopyReporter reporter_;
 };
 
 }  // namespace hexad::storage_node

@@ -8,10 +8,21 @@
 namespace hexad::storage_node {
 
 using quorum::Envelope;
-using quorum::Inherited;
 using quorum::PgPath;
 using quorum::RefusalReason;
 using quorum::Refused;
+
+namespace {
+
+void Hold(const SegmentTimelines& timelines, SegmentTimeline& timeline) {
+  timeline.held = !timelines.serves();
+  timeline.leased_until.reset();
+  timeline.coalesced_at_change = timeline.log.coalesced();
+  timeline.outran_learner = false;
+  timeline.log.HoldFloor(!timelines.config().membership.replacing.empty());
+}
+
+}  // namespace
 
 SegmentTimeline::SegmentTimeline(TimelineId id, TimelineState state)
     : log(id, std::move(state.path), std::move(state.coalesced)),
@@ -33,15 +44,33 @@ SegmentTimeline::SegmentTimeline(TimelineId id, TimelineState state)
 }
 
 void SegmentTimelines::Add(TimelineId id, TimelineState&& state) {
-  Hold(timelines_.try_emplace(id, id, std::move(state)).first->second);
+  SegmentTimeline& timeline = timelines_.try_emplace(id, id, std::move(state)).first->second;
+  timeline.dormant = true;
+  Hold(*this, Activate(id, timeline));
 }
 
-void SegmentTimelines::Hold(SegmentTimeline& timeline) const {
-  timeline.held = !serves();
-  timeline.leased_until.reset();
-  timeline.coalesced_at_change = timeline.log.coalesced();
-  timeline.outran_learner = false;
-  timeline.log.HoldFloor(!config_.membership.replacing.empty());
+void SegmentTimelines::Erase(TimelineId id) {
+  active_.erase(id);
+  timelines_.erase(id);
+  ++dormant_version_;
+}
+
+SegmentTimeline& SegmentTimelines::Activate(TimelineId id, SegmentTimeline& timeline) {
+  if (std::exchange(timeline.dormant, false)) {
+    active_.emplace(id, &timeline);
+    ++dormant_version_;
+  }
+  return timeline;
+}
+
+void SegmentTimelines::ActivateAll() {
+  for (auto& [id, timeline] : timelines_) Activate(id, timeline);
+}
+
+void SegmentTimelines::Suspend(TimelineId id) {
+  At(id).dormant = true;
+  active_.erase(id);
+  ++dormant_version_;
 }
 
 void SegmentTimelines::Lease(SegmentTimeline& timeline, std::optional<Instant> until) const {
@@ -70,7 +99,7 @@ void SegmentTimelines::Become(quorum::Membership membership, bool filling) {
   filling_ = filling;
   member_since_.reset();
   for (auto& [id, timeline] : timelines_) {
-    Hold(timeline);
+    Hold(*this, Activate(id, timeline));
     // What a node's old disk has told would let this one drop log that its new disk needs.
     timeline.peer_scl.clear();
     timeline.differing_peers.clear();
@@ -97,7 +126,7 @@ std::optional<Refused> SegmentTimelines::RefuseMembership(const Envelope& envelo
 SegmentTimeline& SegmentTimelines::At(TimelineId id) {
   const auto found = timelines_.find(id);
   INVARIANT(found != timelines_.end());
-  return found->second;
+  return Activate(id, found->second);
 }
 
 const SegmentTimeline* SegmentTimelines::Find(TimelineId id) const {
@@ -107,7 +136,8 @@ const SegmentTimeline* SegmentTimelines::Find(TimelineId id) const {
 
 SegmentTimeline* SegmentTimelines::Here(TimelineId id) {
   const auto found = timelines_.find(id);
-  return found == timelines_.end() || found->second.dropping ? nullptr : &found->second;
+  if (found == timelines_.end() || found->second.dropping) return nullptr;
+  return &Activate(id, found->second);
 }
 
 SegmentTimeline* SegmentTimelines::Alive(TimelineId id) {
@@ -235,26 +265,32 @@ absl::StatusOr<std::vector<Lsn>> SegmentTimelines::TakeBoxcars(SegmentTimeline& 
 
 TimelineLog::Ancestors SegmentTimelines::AncestorsOf(const quorum::Path& path) const {
   TimelineLog::Ancestors logs;
-  size_t own = path.FirstOfTimeline(path.size() - 1);
-  for (; own > 0; own = path.FirstOfTimeline(own - 1)) {
+  for (const auto* end = path.EndOfParent(); end != nullptr; end = quorum::Path::EndOfParent(end)) {
     // A PG that the clone grew by itself holds nothing of its ancestors.
-    const auto log = timelines_.find(path.At(own - 1).timeline);
-    if (log != timelines_.end()) logs.push_back(&log->second.log);
+    if (const SegmentTimeline* ancestor = Find(end->value.step.timeline))
+      logs.push_back(&ancestor->log);
   }
   std::reverse(logs.begin(), logs.end());
   return logs;
 }
 
+const SegmentTimeline* ParentOf(const SegmentTimelines& timelines, const quorum::Path& path) {
+  for (const auto* end = path.EndOfParent(); end != nullptr; end = quorum::Path::EndOfParent(end)) {
+    if (const SegmentTimeline* ancestor = timelines.Find(end->value.step.timeline)) return ancestor;
+  }
+  return nullptr;
+}
+
 absl::Status SegmentTimelines::CheckAncestors(const PgPath& history) const {
-  if (history.path.At(0).timeline == history.path.timeline()) return absl::OkStatus();
-  for (const Inherited& from : quorum::InheritedBy(history)) {
-    const auto found = timelines_.find(from.timeline());
-    const bool whole = found == timelines_.end() ? from.end.tail.IsNone()
-                                                 : found->second.log.whole_below() > from.end.tail;
+  for (const auto* end = history.path.EndOfParent(); end != nullptr;
+       end = quorum::Path::EndOfParent(end)) {
+    const TimelineId id = end->value.step.timeline;
+    const SegmentTimeline* ancestor = Find(id);
+    const Lsn tail = end->value.tail;
+    const bool whole = ancestor == nullptr ? tail.IsNone() : ancestor->log.whole_below() > tail;
     if (!whole) {
       return absl::DataLossError(absl::StrCat("the records that were inherited from timeline ",
-                                              absl::Hex(from.timeline().value()),
-                                              " cannot all be read"));
+                                              absl::Hex(id.value()), " cannot all be read"));
     }
   }
   return absl::OkStatus();

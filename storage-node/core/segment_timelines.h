@@ -92,6 +92,7 @@ struct SegmentTimeline {
   bool outran_learner = false;  // the replacement has cost too much space: the GC floor moves again
   bool lacks_old_log = false;   // a peer could not send the log that follows this copy's SCL
   RefillGate refills;
+  bool dormant = false;  // see SegmentTimelines::active
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.
@@ -123,13 +124,12 @@ class SegmentTimelines {
   std::optional<quorum::Refused> RefuseMembership(const quorum::Envelope& envelope) const;
 
   // --- the timelines, by id
-  auto begin() { return timelines_.begin(); }
-  auto end() { return timelines_.end(); }
   auto begin() const { return timelines_.begin(); }
   auto end() const { return timelines_.end(); }
   bool empty() const { return timelines_.empty(); }
+  size_t size() const { return timelines_.size(); }
   void Add(TimelineId id, TimelineState&& state);
-  void Erase(TimelineId id) { timelines_.erase(id); }
+  void Erase(TimelineId id);
   // REQUIRES: it is here.
   SegmentTimeline& At(TimelineId id);
   const SegmentTimeline* Find(TimelineId id) const;
@@ -138,6 +138,15 @@ class SegmentTimelines {
   // Only if it also answers.
   SegmentTimeline* Alive(TimelineId id);
   const SegmentTimeline* Alive(TimelineId id) const;
+
+  // --- dormant copies (idle/dormancy.h)
+  // Periodic work visits only these. Every method that returns a mutable timeline makes it active, so a
+  // dormant one is unchanged. Only Suspend and Erase remove an entry.
+  const std::map<TimelineId, SegmentTimeline*>& active() const { return active_; }
+  void Suspend(TimelineId id);
+  void ActivateAll();
+  // Changes with the set of dormant copies, and of all: the key of whatever is cached about them.
+  uint64_t dormant_version() const { return dormant_version_; }
 
   // --- rebuilds
   // Timelines that are not here, and that no writer may create.
@@ -182,7 +191,7 @@ class SegmentTimelines {
 
  private:
   std::optional<int> FindPlace() const { return config_.membership.IndexOf(self_, disk_); }
-  void Hold(SegmentTimeline& timeline) const;
+  SegmentTimeline& Activate(TimelineId id, SegmentTimeline& timeline);
 
   NodeId self_;
   Incarnation disk_;
@@ -191,7 +200,12 @@ class SegmentTimelines {
   bool filling_ = false;
   std::optional<Instant> member_since_;
   std::map<TimelineId, SegmentTimeline> timelines_;
+  std::map<TimelineId, SegmentTimeline*> active_;  // those of timelines_ that are not dormant
+  uint64_t dormant_version_ = 1;
   std::map<TimelineId, PartialCopy> partial_;
 };
+
+// The last of AncestorsOf; nullptr if there is none.
+const SegmentTimeline* ParentOf(const SegmentTimelines& timelines, const quorum::Path& path);
 
 }  // namespace hexad::storage_node

@@ -222,12 +222,13 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
   const size_t most = paged ? request.most() : std::numeric_limits<size_t>::max() - 1;
   absl::Status votes;
   std::vector<std::pair<std::string, quorum::RegisterState>> registers;
+  v1::ReadRegistersAnswer answer;
   driver_.Look([&](const NodeCore& core, Instant) {
+    proto::ToWire(core.floors(), answer.mutable_floors());
     votes = core.CheckVoter(ClusterId(request.cluster()), request.salvage());
     registers = core.Registers(request.prefix(), request.after(), most + 1);
   });
   if (!votes.ok()) return call.Fail(votes);
-  v1::ReadRegistersAnswer answer;
   Sign(answer);
   size_t bytes = 0;
   for (const auto& [key, state] : registers) {

@@ -62,14 +62,19 @@ void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
   if (segment.usage.has_value()) Describe(*segment.usage, out->mutable_usage());
 }
 
-void DescribeBytes(const SegmentDescription& segment, const SegmentStore& store,
-                   v1::SegmentDescription* out) {
-  out->set_own_bytes(store.ApproximateBytes(segment.pg, segment.timeline));
-  uint64_t shared = 0;
-  for (const TimelineId ancestor : segment.ancestors) {
-    shared += store.ApproximateBytes(segment.pg, ancestor);
+void DescribeWithBytes(const std::vector<SegmentDescription>& segments, const SegmentStore& store,
+                       v1::NodeDescription& out) {
+  std::map<std::pair<PgId, TimelineId>, uint64_t> bytes;
+  for (const SegmentDescription& segment : segments)
+    bytes[{segment.pg, segment.timeline}] = store.ApproximateBytes(segment.pg, segment.timeline);
+  for (const SegmentDescription& segment : segments) {
+    v1::SegmentDescription* described = out.add_segments();
+    Describe(segment, described);
+    described->set_own_bytes(bytes[{segment.pg, segment.timeline}]);
+    uint64_t shared = 0;
+    for (const TimelineId ancestor : segment.ancestors) shared += bytes[{segment.pg, ancestor}];
+    described->set_shared_bytes(shared);
   }
-  out->set_shared_bytes(shared);
 }
 
 void Describe(const ScrubProgress& scrub, v1::ScrubProgress* out) {
@@ -94,20 +99,6 @@ const char* LapseText(HoldLapsed::Cause cause) {
   if (cause == HoldLapsed::Cause::kTooMuchLog) return "too much log was written since it began";
   return cause == HoldLapsed::Cause::kDiskLow ? "disk space is low"
                                               : "a repair raised the GC floor";
-}
-
-// What the core does not know of the disk.
-void AddSizes(const SegmentStore& store, const std::vector<SegmentDescription>& timelines,
-              quorum::DiskReport& report) {
-  std::map<PgId, quorum::SegmentReport*> of;
-  for (quorum::SegmentReport& segment : report.segments) of[segment.membership.pg] = &segment;
-  for (const SegmentDescription& timeline : timelines) {
-    const auto segment = of.find(timeline.pg);
-    if (segment == of.end()) continue;
-    // The store's figure includes the hot log, but may miss what was written last.
-    segment->second->bytes += std::max<uint64_t>(
-        store.ApproximateBytes(timeline.pg, timeline.timeline), timeline.hot_log_bytes);
-  }
 }
 
 // The space that is left for log. Nothing if the file system does not say.
@@ -349,7 +340,6 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     ReportDamage(*store_, *driver_, metrics_);
     v1::NodeDescription out;
     out.set_version(proto::ThisRelease().version);
-    out.set_level(level_->level());
     out.set_max_level(proto::ThisRelease().max_level);
     quorum::DiskReport report;
     std::vector<SegmentDescription> segments;
@@ -358,23 +348,25 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
       serving = core.stamps().CheckServing();
       report = core.Report(now, request.with_pgs());
       storage_node::Describe(core.scrub(), out.mutable_scrub());
-      if (request.with_segments() || request.with_pgs()) segments = core.Describe(now);
+      for (quorum::SegmentReport& segment : report.segments)
+        segment.bytes = core.uncoalesced_bytes(segment.membership.pg);
+      if (request.with_segments()) segments = core.Describe(now);
     });
     // Until stamps are exchanged, the report could present an old copy as healthy.
     if (absl::IsUnavailable(serving)) return described(serving);
     if (!report.quarantined && options_.erase.has_value()) {
       report.rollback = options_.erase->rollback;
     }
+    report.level = level_->level();
     report.free_bytes = FreeBytesAboveReserve(*store_, options_.data_dir);
     report.disk_full = !driver_->takes_log() || report.free_bytes == 0U;
-    AddSizes(*store_, segments, report);
-    proto::ToWire(report, &out);
-    if (!request.with_segments()) segments.clear();
-    for (const SegmentDescription& segment : segments) {
-      v1::SegmentDescription* described_segment = out.add_segments();
-      storage_node::Describe(segment, described_segment);
-      DescribeBytes(segment, *store_, described_segment);
+    // The store's figure includes the hot log, but may miss what was written last.
+    for (quorum::SegmentReport& segment : report.segments) {
+      segment.bytes =
+          std::max(segment.bytes, store_->ApproximateBytes(segment.membership.pg, std::nullopt));
     }
+    proto::ToWire(report, &out);
+    DescribeWithBytes(segments, *store_, out);
     storage_node::Describe(driver_->recent_writes(), out.mutable_recent_writes());
     // This stats every file, and the repairer, which asks every 2 s, does not use it.
     if (!request.copies_suffice()) out.set_disk_bytes(store_->ApproximateBytes());

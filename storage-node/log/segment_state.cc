@@ -25,6 +25,7 @@ constexpr uint8_t kClearedFormat = 4;
 // Of a config or manifest with a change of membership, and of an identity that a repair has touched.
 constexpr uint8_t kRepairFormat = 4;
 constexpr uint8_t kMovedSeatFormat = 5;    // of an identity that knows of a seat on another node
+constexpr uint8_t kForgottenFormat = 6;    // of an identity that has forgotten registers
 constexpr uint8_t kReplicationFormat = 5;  // of a manifest with a replication state
 
 // --- pieces --------------------------------------------------------------------------------------
@@ -251,9 +252,11 @@ std::string Encode(const CoalescedMark& mark) {
 
 std::string Encode(const NodeIdentity& identity) {
   const bool as_formed = identity.votes && identity.healing == 0 && identity.voters.empty();
-  bool moved = identity.seat != NodeId();
+  const bool forgets = identity.forgotten != 0;
+  bool moved = forgets || identity.seat != NodeId();
   for (const quorum::Voter& voter : identity.voters) moved = moved || voter.moved_to != NodeId();
-  std::string out = Begin(as_formed ? kStateFormat : moved ? kMovedSeatFormat : kRepairFormat);
+  const uint8_t format = as_formed ? kStateFormat : moved ? kMovedSeatFormat : kRepairFormat;
+  std::string out = Begin(forgets ? kForgottenFormat : format);
   AppendLe(out, identity.cluster.value());
   AppendLe<uint32_t>(out, static_cast<uint32_t>(identity.roster.size()));
   for (const RosterNode& node : identity.roster) PutNode(out, node);
@@ -268,6 +271,7 @@ std::string Encode(const NodeIdentity& identity) {
     if (moved) Put(out, voter.moved_to.value());
   }
   if (moved) Put(out, identity.seat.value());
+  if (forgets) AppendLe(out, identity.forgotten);
   return out;
 }
 
@@ -395,8 +399,9 @@ absl::StatusOr<CoalescedMark> DecodeCoalesced(std::string_view bytes) {
 }
 
 absl::StatusOr<NodeIdentity> DecodeIdentity(std::string_view bytes) {
-  const bool moved = bytes.starts_with(static_cast<char>(kMovedSeatFormat));
-  auto in = Open(bytes, "node identity", moved ? kMovedSeatFormat : FormatOf(bytes));
+  const bool forgets = bytes.starts_with(static_cast<char>(kForgottenFormat));
+  const bool moved = forgets || bytes.starts_with(static_cast<char>(kMovedSeatFormat));
+  auto in = Open(bytes, "node identity", moved ? static_cast<uint8_t>(bytes[0]) : FormatOf(bytes));
   if (!in.ok()) return in.status();
   NodeIdentity identity;
   identity.cluster = ClusterId(in->Int<uint64_t>());
@@ -413,6 +418,10 @@ absl::StatusOr<NodeIdentity> DecodeIdentity(std::string_view bytes) {
       return voter;
     });
     if (moved) identity.seat = NodeId(GetText(*in));
+    if (forgets) identity.forgotten = in->Int<uint32_t>();
+    if (forgets && (identity.forgotten == 0 || identity.forgotten > identity.healing)) {
+      return absl::DataLossError("node identity: its floors contradict each other");
+    }
   }
   if (auto status = Close(*in, "node identity"); !status.ok()) return status;
   return identity;

@@ -42,6 +42,9 @@ struct NodeIdentity {
   uint32_t healing = 0;  // it has promised BallotFloor(healing) for every register
   std::vector<quorum::Voter> voters = {};
   NodeId seat = {};  // that it was last admitted to; empty: the one with its node's id
+  uint32_t forgotten = 0;
+
+  quorum::RegisterFloors floors() const { return {healing, forgotten}; }
   friend bool operator==(const NodeIdentity&, const NodeIdentity&) = default;
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "quorum/base/types.h"
 #include "quorum/sets/page_set.h"
@@ -31,6 +32,8 @@ struct SweepResult {
   bool reclaimed = true;   // false: the log and the garbage were not counted
   // No read of this timeline or through it needs an ancestor's version of these. That is durable.
   quorum::PageSet replaced;
+  // All that have a version. Nothing if they are in too many ranges, or the scan failed.
+  std::optional<quorum::PageSet> pages = std::nullopt;
 };
 
 }  // namespace hexad::storage_node

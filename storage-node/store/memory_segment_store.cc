@@ -281,11 +281,11 @@ uint64_t MemorySegmentStore::ApproximateBytes() const {
   return bytes;
 }
 
-uint64_t MemorySegmentStore::ApproximateBytes(PgId pg, TimelineId timeline) const {
+uint64_t MemorySegmentStore::ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const {
   absl::MutexLock lock(&mutex_);
   uint64_t bytes = 0;
   const auto count = [&](const auto& place, size_t size) {
-    if (place.pg == pg && place.timeline == timeline) bytes += size;
+    if (place.pg == pg && place.timeline == timeline.value_or(place.timeline)) bytes += size;
   };
   for (const auto& [place, boxcar] : seen_.log) count(place, boxcar.bytes.size());
   for (const auto& [place, version] : seen_.versions) count(place, version.bytes.size());

@@ -63,7 +63,7 @@ class MemorySegmentStore : public SegmentStore {
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;
-  uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override;
+  uint64_t ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const override;
 
   // ---- faults -----------------------------------------------------------------------------------
   // The machine loses power: what was not synced is gone, but for the survivors of the options.

@@ -386,10 +386,10 @@ uint64_t RocksDbSegmentStore::ApproximateBytes() const {
   return DirectoryBytes(directory_->path());
 }
 
-uint64_t RocksDbSegmentStore::ApproximateBytes(PgId pg, TimelineId timeline) const {
+uint64_t RocksDbSegmentStore::ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const {
   absl::ReaderMutexLock use(&database_mutex_);
   if (database_ == nullptr) return 0;
-  const std::string prefix = TimelinePrefix(pg, timeline);
+  const std::string prefix = timeline.has_value() ? TimelinePrefix(pg, *timeline) : PgPrefix(pg);
   return StoredBytes(*database_, kLogFamily, prefix) +
          StoredBytes(*database_, kPagesFamily, prefix);
 }

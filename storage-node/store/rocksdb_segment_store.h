@@ -89,7 +89,7 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;
-  uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override;
+  uint64_t ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const override;
   uint64_t ReservedBytes() const override { return options_.reserve_bytes; }
 
   // ScanKeys, with each version as it is stored.

@@ -170,9 +170,16 @@ absl::StatusOr<std::string> ListStoredRegisters(const std::string& name) {
   if (!database.ok()) return database.status();
   const auto add = [&lines](std::string_view key, std::string_view sealed) -> absl::StatusOr<bool> {
     const auto meta = ParseMetaKey(key);
-    if (!meta.ok() || meta->kind != MetaKind::kRegister) return true;
+    if (!meta.ok() || (meta->kind != MetaKind::kRegister && key != kIdentityKey)) return true;
     const auto value = OpenMeta(key, sealed);
     if (!value.has_value()) return false;
+    if (key == kIdentityKey) {
+      const auto identity = DecodeIdentity(*value);
+      if (!identity.ok()) return identity.status();
+      if (identity->forgotten != 0)
+        absl::StrAppend(&lines, ",", quorum::BallotFloor(identity->forgotten).number, ",0,\n");
+      return true;
+    }
     const auto stored = DecodeRegister(*value);
     if (!stored.ok()) return stored.status();
     absl::StrAppend(&lines, absl::Base64Escape(meta->register_key), ",", stored->accepted.number,

@@ -42,7 +42,8 @@ absl::StatusOr<StoreContents> VerifyStore(const std::string& directory, IfWhole 
                                           const PointerReader& read_pointer);
 
 // A line KEY,NUMBER,CLAIMANT,VALUE for each register, with its accepted ballot; KEY and VALUE are in
-// Base64. Empty if the directory holds no store. Errors as VerifyStore's.
+// Base64. An empty KEY has the ballot below which values are forgotten.
+// Empty if the directory holds no store. Errors as VerifyStore's.
 absl::StatusOr<std::string> ListStoredRegisters(const std::string& directory);
 
 // Why this directory is refused to its node; empty if it is not, or holds no store.

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -112,9 +113,9 @@ class SegmentStore {
 
   // Bytes on disk, for status and metrics.
   virtual uint64_t ApproximateBytes() const = 0;
-  // Of what one timeline of a PG holds under its own keys: log and versions. Roughly, and what was
-  // dropped lately may still be counted.
-  virtual uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const = 0;
+  // Of what one timeline of a PG, or all of them, hold under their own keys: log and versions. Roughly,
+  // and what was dropped lately may still be counted.
+  virtual uint64_t ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const = 0;
   // The store refuses log while its file system has less free space than this.
   virtual uint64_t ReservedBytes() const { return 0; }
   // Stored log that becomes page versions without a second copy, coalesced or not.

@@ -83,7 +83,8 @@ ValueAppender::OpenFile ValueAppender::TakeFile(const ValueOwner& owner) {
   }
   // Space is freed by the file, so one file must be a small part of its timeline.
   const uint64_t most = files_.options().file_bytes;
-  return {files_.Add(owner), nullptr, 0, std::clamp(files_.Bytes(owner) / 8, most / 8, most)};
+  return {files_.Add(owner), nullptr, 0,
+          std::clamp(files_.Bytes(owner, owner) / 8, most / 8, most)};
 }
 
 rocksdb::IOStatus ValueAppender::Create(OpenFile& open) {

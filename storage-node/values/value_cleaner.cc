@@ -35,7 +35,7 @@ absl::StatusOr<StoreUsage> ValueCleaner::Run() && {
   absl::Status compacted = index_.CompactIfSparse(owner_.first, owner_.second, entries_, urgent_);
   if (!compacted.ok()) return compacted;
   if (!status.ok()) return status;
-  return StoreUsage{.file_bytes = files_.Bytes(owner_),
+  return StoreUsage{.file_bytes = files_.Bytes(owner_, owner_),
                     .log_bytes = log_bytes_,
                     .garbage_bytes = plan_.DeadBytes(),
                     .unfinished = plan_.IsUnfinished()};

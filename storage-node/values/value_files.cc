@@ -157,9 +157,9 @@ ValueFiles::States ValueFiles::List(const ValueOwner& first, const ValueOwner& l
   return catalog_.List(first, last);
 }
 
-uint64_t ValueFiles::Bytes(const ValueOwner& owner) const {
+uint64_t ValueFiles::Bytes(const ValueOwner& first, const ValueOwner& last) const {
   uint64_t bytes = 0;
-  for (const auto& [id, state] : List(owner, owner)) bytes += state.bytes;
+  for (const auto& [id, state] : List(first, last)) bytes += state.bytes;
   return bytes;
 }
 

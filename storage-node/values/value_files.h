@@ -46,7 +46,7 @@ class ValueFiles {
   void SetSize(const ValueFileId& id, uint64_t bytes);
   bool IsUsable(const ValueFileId& id) const;
   States List(const ValueOwner& first, const ValueOwner& last) const;
-  uint64_t Bytes(const ValueOwner& owner) const;
+  uint64_t Bytes(const ValueOwner& first, const ValueOwner& last) const;
   uint64_t Bytes() const;
   States BeginCleaning(const ValueOwner& owner);
   void NoteVersionWrite(const ValueOwner& first, const ValueOwner& last);

@@ -50,8 +50,10 @@ class ValueStore final : public SegmentStore {
   std::vector<Damage> FindDamage() override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override { return index_->ApproximateBytes() + files_.Bytes(); }
-  uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override {
-    return index_->ApproximateBytes(pg, timeline) + files_.Bytes({pg, timeline});
+  uint64_t ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const override {
+    return index_->ApproximateBytes(pg, timeline) +
+           files_.Bytes({pg, timeline.value_or(TimelineId())},
+                        {pg, timeline.value_or(TimelineId(UINT64_MAX))});
   }
   uint64_t ReservedBytes() const override { return index_->ReservedBytes(); }
   uint64_t ReusableLogBytes() const override { return writer_.ReusableLogBytes(); }

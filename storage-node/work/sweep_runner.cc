@@ -37,6 +37,7 @@ class SweepRunner {
 
  private:
   static constexpr size_t kDropBytes = 48;  // a key and its framing
+  static constexpr size_t kMaxPageRanges = 4096;
 
   bool is_urgent() const { return plan_.sweep == SweepMode::kUrgent; }
 
@@ -62,6 +63,12 @@ class SweepRunner {
     if (gc_.IsReplaced(page, kept)) pages.Append({page.value(), page.value() + 1});
   }
 
+  void NoteStored(PageNo page) {
+    if (!result_.pages.has_value() || page == kChainPage) return;
+    result_.pages->Append({page.value(), page.value() + 1});
+    if (result_.pages->ranges().size() > kMaxPageRanges) result_.pages.reset();
+  }
+
   // Damaged keys wait for their repair, which starts another sweep.
   absl::Status Reclaim() {
     const auto space = store_.Reclaim(plan_.pg, plan_.timeline, is_urgent());
@@ -84,6 +91,7 @@ class SweepRunner {
     absl::Status status;
     PageNo current;
     PageGc::Versions versions;
+    result_.pages.emplace();
     absl::Status scanned = store_.ScanForReclaim(
         plan_.pg, plan_.timeline, is_urgent(), [&](PageNo page, const VersionInfo& version) {
           if (page != current) {
@@ -96,6 +104,7 @@ class SweepRunner {
     if (!status.ok()) return status;
     if (absl::IsDataLoss(scanned)) {
       NoteDamage(scanned);
+      result_.pages.reset();
     } else if (!scanned.ok()) {
       return scanned;
     }
@@ -103,6 +112,7 @@ class SweepRunner {
   }
 
   absl::Status SweepPage(PageNo page, const PageGc::Versions& versions) {
+    if (!versions.empty()) NoteStored(page);
     PageGc::Versions kept = gc_.Keep(page, versions, drops_);
     NoteIfReplaced(page, kept, replaced_before_);
     const size_t image_ops = images_.ops.size();

@@ -276,14 +276,14 @@ class Systemd(DeploymentTest):
         self.assertEqual(cluster.server_started(), started)
         self.assertIn("hexad upgrade", cluster.hexad("upgrade", "--finish", code=REFUSED))
         self.roll_out(new, [primary])
-        self.check_release(new, level=3)
+        self.check_release(new, level=4)
 
         self.roll_out(old, self.primary_last())
-        self.check_release(old, level=3)
+        self.check_release(old, level=4)
 
         self.roll_out(new, self.primary_last())
         cluster.hexad("upgrade", "--finish")
-        self.check_release(new, level=4)
+        self.check_release(new, level=5)
         self.roll_out(new, self.primary_last())
 
 

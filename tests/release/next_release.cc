@@ -1,9 +1,9 @@
-// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 4 changes
+// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 5 changes
 // no protocol or format.
 #include "proto/release.h"
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = "99.0.0", .min_level = 3, .max_level = 4}; }
+Release ThisRelease() { return {.version = "99.0.0", .min_level = 4, .max_level = 5}; }
 
 }  // namespace hexad::proto

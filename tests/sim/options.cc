@@ -274,6 +274,7 @@ SimOptions DrawRepairOptions(uint64_t seed) {
   repair.watch.repair_after = draws.Micros(300'000, 6'000'000);
   repair.watch.take_back_after = draws.Micros(0, 800'000);
   repair.watch.expiry_period = Duration::Millis(200);
+  if (seed % 3 == 0) repair.watch.compaction = {Duration::Millis(700), /*min_garbage=*/0};
   const uint64_t rates[] = {400'000, 2'000'000, 100'000'000};
   options.load.think = std::max(options.load.think, Duration::Millis(40));
   // A fill that is slower than the writer never ends.

@@ -44,7 +44,9 @@ class RefusingStore : public storage_node::SegmentStore {
     return Refusal();
   }
   uint64_t ApproximateBytes() const override { return 0; }
-  uint64_t ApproximateBytes(PgId /*pg*/, TimelineId /*timeline*/) const override { return 0; }
+  uint64_t ApproximateBytes(PgId /*pg*/, std::optional<TimelineId> /*timeline*/) const override {
+    return 0;
+  }
 
  private:
   static absl::Status Refusal() { return absl::UnavailableError("the disk refuses this for now"); }

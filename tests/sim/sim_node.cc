@@ -66,7 +66,7 @@ class WriteCollector : public SegmentStore {
     return store_.ScanMeta(prefix, visit);
   }
   uint64_t ApproximateBytes() const override { return store_.ApproximateBytes(); }
-  uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override {
+  uint64_t ApproximateBytes(PgId pg, std::optional<TimelineId> timeline) const override {
     return store_.ApproximateBytes(pg, timeline);
   }
 

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "compute/repair/repair_registers.h"
+#include "proto/release.h"
 
 namespace hexad::sim {
 namespace {
@@ -80,7 +81,9 @@ void SimNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::Dis
   const auto serve = [](SimNode& at, const Done<quorum::DiskReport>& back) {
     const absl::Status serving = at.core()->stamps().CheckServing();
     if (absl::IsUnavailable(serving)) return back(serving);
-    back(at.core()->Report(at.process().now(), /*with_segments=*/true));
+    quorum::DiskReport report = at.core()->Report(at.process().now(), /*with_segments=*/true);
+    report.level = proto::kRegisterCompactionLevel;
+    back(std::move(report));
   };
   Call<quorum::DiskReport>(node, timeout, serve, std::move(done));
 }
@@ -128,7 +131,8 @@ void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk
                                more,
                                at.options().incarnation,
                                core.voters(),
-                               core.seat()});
+                               core.seat(),
+                               core.floors()});
   };
   Call<compute::RegisterPage>(node, timeout, serve, std::move(done));
 }

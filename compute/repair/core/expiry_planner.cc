@@ -27,6 +27,7 @@ struct RetentionState {
   Lsn retained_from;
   Duration window;
   bool has_writer = false;
+  bool needs_commit = false;
 };
 
 std::map<TimelineId, VolumeCopies> CopiesByVolume(const ClusterView& view,
@@ -112,6 +113,8 @@ std::optional<RetentionState> RetentionOf(TimelineId timeline, PgId first_pg,
   state.vdl = ValueAtWriteQuorum(first, &RetentionReport::vdl, std::greater<>());
   state.retained_from =
       ValueAtWriteQuorum(first, &RetentionReport::retained_from, std::greater<>());
+  state.needs_commit = std::ranges::all_of(
+      first.by_member, [](const auto& entry) { return entry.second->retention->needs_commit; });
   state.window =
       Duration::Millis(ValueAtWriteQuorum(first, &RetentionReport::window_ms, std::less<>()));
   return state;
@@ -121,6 +124,7 @@ std::optional<RetentionState> RetentionOf(TimelineId timeline, PgId first_pg,
 
 std::optional<quorum::ExpireHistory> ExpiryPlanner::Plan(const ClusterView& view,
                                                          const ClusterHealth& health, Instant now) {
+  need_commit_.clear();
   // Without a write quorum nobody can backtrack, and `hexad recover` may need an older commit.
   const auto can_write = [](const PgHealth& pg) { return pg.membership.Quorums().CanWrite(pg.up); };
   if (!view.catalog.has_value() || !health.vanished.empty() ||
@@ -147,12 +151,20 @@ std::optional<quorum::ExpireHistory> ExpiryPlanner::Plan(const ClusterView& view
     watched.ages.SetWindow(state->window);
     if (std::exchange(watched.epoch, state->first_pg.epoch) != state->first_pg.epoch) {
       watched.ages.BeginEpoch(state->vdl, now);
+      watched.needs_commit_since = Instant::Never();
     }
     watched.ages.Observe(state->vdl, now);
     const Lsn stored = std::min(state->retained_from, state->vdl);
     const Lsn wanted = std::max(stored, std::min(watched.ages.Expired(now), state->vdl));
     const Duration grace = std::clamp(state->window, period_, period_ * kMaxReconnectPeriods);
-    if (now < watched.idle_since + grace || wanted.IsNone()) continue;
+    Instant& since = watched.needs_commit_since;
+    since = state->needs_commit && idle ? std::min(since, now) : Instant::Never();
+    if (now < watched.idle_since + grace) continue;
+    if (state->needs_commit && now >= since + std::max(state->window, period_)) {
+      need_commit_.push_back(named.name);
+      since = now;
+    }
+    if (wanted.IsNone()) continue;
     order.volumes.push_back({state->first_pg, wanted, stored});
   }
   if (order.volumes.empty() || (order.volumes == ordered_ && now < ordered_at_ + period_))

@@ -9,6 +9,7 @@
 
 #include "compute/repair/core/copy_planner.h"
 #include "compute/repair/core/health.h"
+#include "compute/repair/core/register_compaction.h"
 #include "compute/repair/core/repair_plan.h"
 #include "compute/repair/core/seat_planner.h"
 #include "compute/repair/core/spread_planner.h"
@@ -21,6 +22,7 @@ struct RepairOptions {
   // A change is taken back if its leaving disk has been whole for so long, and no order moves it.
   Duration take_back_after = Duration::Seconds(60);
   Duration expiry_period = Duration::Seconds(10);  // see ExpiryPlanner
+  CompactionOptions compaction = {};
 };
 inline constexpr int kSilentAzFactor = 6;
 inline constexpr int kMaxChangesPerDisk = 4;  // unfinished ones, of one joining disk

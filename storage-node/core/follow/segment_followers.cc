@@ -23,7 +23,7 @@ void SegmentFollowers::On(ConnId conn, const quorum::ReadLog& request, Instant n
 }
 
 void SegmentFollowers::Advance(Instant now, bool disk_low, SegmentOutlet& out) {
-  for (auto& [id, timeline] : timelines_) timeline.followed.Expire(now, disk_low);
+  for (const auto& [id, timeline] : timelines_.active()) timeline->followed.Expire(now, disk_low);
   AnswerDue(now, out);
 }
 

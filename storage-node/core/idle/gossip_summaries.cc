@@ -1,12 +1,14 @@
 #include "storage-node/core/idle/gossip_summaries.h"
 
 #include <algorithm>
+#include <bitset>
 #include <initializer_list>
 #include <string>
 
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
+#include "storage-node/core/idle/dormancy.h"
 #include "storage-node/core/segment.h"
 
 namespace hexad::storage_node {
@@ -19,17 +21,20 @@ uint64_t ChecksumOfWords(std::initializer_list<uint64_t> words) {
   return Checksum(bytes);
 }
 
-// Calls visit(timeline, bucket, digest) for each copy that gossips in a PG of which `peer` is a member.
+size_t BucketOf(PgId pg, TimelineId timeline) {
+  return ChecksumOfWords({pg.value(), timeline.value()}) % quorum::kSummaryBuckets;
+}
+
+bool IsSharedWith(const SegmentTimelines& timelines, const NodeId& peer) {
+  return timelines.serves() && timelines.config().membership.IndexOf(peer).has_value();
+}
+
+// Calls visit(timeline, bucket, digest) for each active copy that gossips.
 template <class Visit>
-void ForEachSharedCopy(const GossipSummaries::Segments& segments, const NodeId& peer, Visit visit) {
-  for (const auto& [pg, segment] : segments) {
-    SegmentTimelines& timelines = segment->timelines();
-    if (!timelines.serves() || !timelines.config().membership.IndexOf(peer).has_value()) continue;
-    for (auto& [id, timeline] : timelines) {
-      if (timeline.dropped || timeline.dropping) continue;
-      const size_t bucket = ChecksumOfWords({pg.value(), id.value()}) % quorum::kSummaryBuckets;
-      visit(timeline, bucket, GossipDigest(timelines, timeline.log));
-    }
+void ForEachActiveCopy(const SegmentTimelines& timelines, Visit visit) {
+  for (const auto& [id, timeline] : timelines.active()) {
+    if (timeline->dropped || timeline->dropping) continue;
+    visit(*timeline, BucketOf(timelines.pg(), id), GossipDigest(timelines, timeline->log));
   }
 }
 
@@ -39,6 +44,17 @@ uint64_t GossipDigest(const SegmentTimelines& timelines, const TimelineLog& log)
   return ChecksumOfWords({timelines.pg().value(), timelines.config().membership.epoch.value(),
                           log.history_checksum(), log.scl().value(), log.vdl_heard().value(),
                           log.BranchesWholeTo().value()});
+}
+
+const std::vector<DormantDigests::Copy>& DormantDigests::Of(const SegmentTimelines& timelines) {
+  if (std::exchange(version_, timelines.dormant_version()) == timelines.dormant_version())
+    return copies_;
+  copies_.clear();
+  for (const auto& [id, timeline] : timelines) {
+    if (!timeline.dormant || timeline.dropped) continue;
+    copies_.push_back({id, BucketOf(timelines.pg(), id), GossipDigest(timelines, timeline.log)});
+  }
+  return copies_;
 }
 
 std::optional<NodeId> GossipSummaries::NextPeer() {
@@ -64,9 +80,14 @@ std::optional<NodeId> GossipSummaries::NextPeer() {
 
 quorum::GossipSummary GossipSummaries::SummaryFor(const NodeId& peer) const {
   quorum::GossipSummary summary;
-  ForEachSharedCopy(segments_, peer, [&](SegmentTimeline&, size_t bucket, uint64_t digest) {
-    summary.buckets[bucket] += digest;
-  });
+  for (const auto& [pg, segment] : segments_) {
+    if (!IsSharedWith(segment->timelines(), peer)) continue;
+    ForEachActiveCopy(segment->timelines(), [&](SegmentTimeline&, size_t bucket, uint64_t digest) {
+      summary.buckets[bucket] += digest;
+    });
+    for (const DormantDigests::Copy& copy : segment->gossip().dormant_digests())
+      summary.buckets[copy.bucket] += copy.digest;
+  }
   return summary;
 }
 
@@ -77,18 +98,37 @@ void GossipSummaries::OnAnswer(const SummaryAnswered& answered) {
   in_flight_.erase(peer);
   const quorum::GossipSummary own = SummaryFor(peer);
   INVARIANT(!answered.summary || answered.summary->buckets.size() == own.buckets.size());
+  const auto last = last_.find(peer);
+  std::bitset<quorum::kSummaryBuckets> stays_different;
+  for (size_t i = 0; answered.summary.has_value() && i < own.buckets.size(); ++i) {
+    const uint64_t theirs = answered.summary->buckets[i];
+    stays_different[i] = theirs != own.buckets[i] &&
+                         (last == last_.end() || (last->second.first.buckets[i] == own.buckets[i] &&
+                                                  last->second.second.buckets[i] == theirs));
+  }
+  last_.erase(peer);
+  if (answered.summary.has_value()) last_[peer] = {own, *answered.summary};
   const auto compare = [&](SegmentTimeline& timeline, size_t bucket, uint64_t digest) {
     timeline.differing_peers.erase(peer);
     if (!answered.summary.has_value()) return;
     if (answered.summary->buckets[bucket] != own.buckets[bucket]) {
-      timeline.differing_peers.insert(peer);
+      if (stays_different[bucket] || !IsUnopenedClone(timeline))
+        timeline.differing_peers.insert(peer);
       return;
     }
     timeline.confirmed_digest = digest;
     Lsn& scl = timeline.peer_scl[peer];
     scl = std::max(scl, std::min(timeline.log.scl(), timeline.log.BranchesWholeTo()));
   };
-  ForEachSharedCopy(segments_, peer, compare);
+  for (const auto& [pg, segment] : segments_) {
+    SegmentTimelines& timelines = segment->timelines();
+    if (!IsSharedWith(timelines, peer)) continue;
+    ForEachActiveCopy(timelines, compare);
+    if (stays_different.none()) continue;
+    for (const DormantDigests::Copy& copy : segment->gossip().dormant_digests()) {
+      if (stays_different[copy.bucket]) timelines.At(copy.timeline).differing_peers.insert(peer);
+    }
+  }
 }
 
 }  // namespace hexad::storage_node

@@ -51,8 +51,8 @@ quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTi
   const TimelineLog& log = timeline.log;
   quorum::CopyReport copy;
   copy.timeline = log.begun().path.timeline();
-  const TimelineLog::Ancestors ancestors = timelines.AncestorsOf(log.begun().path);
-  if (!ancestors.empty()) copy.parent = ancestors.back()->begun().path.timeline();
+  if (const SegmentTimeline* parent = ParentOf(timelines, log.begun().path))
+    copy.parent = parent->log.begun().path.timeline();
   if (timeline.manifest.has_value()) {
     copy.name = timeline.manifest->name;
     for (const quorum::Membership& pg : timeline.manifest->pgs) {
@@ -89,20 +89,42 @@ void AppendToDigest(const quorum::CopyReport& copy, std::string& bytes) {
   AppendLe(bytes, static_cast<uint8_t>(copy.hears_writer));
 }
 
+void Add(quorum::CopyReport copy, quorum::SegmentReport& report, std::string& unlisted) {
+  if (report.timelines <= quorum::kCopiesListedInFull || copy.active || copy.incomplete ||
+      copy.damage != quorum::CopyDamage::kNone) {
+    report.copies.push_back(std::move(copy));
+  } else {
+    AppendToDigest(copy, unlisted);
+  }
+}
+
 }  // namespace
 
-void ReportCopies(const SegmentTimelines& timelines, Instant now, quorum::SegmentReport& report) {
-  std::string unlisted;
-  for (const auto& [id, timeline] : timelines) {
-    quorum::CopyReport copy = ReportCopy(timelines, timeline, now);
-    if (report.timelines <= quorum::kCopiesListedInFull || copy.active || copy.incomplete ||
-        copy.damage != quorum::CopyDamage::kNone) {
-      report.copies.push_back(std::move(copy));
-    } else {
-      AppendToDigest(copy, unlisted);
-    }
+void CopyReporter::Report(const SegmentTimelines& timelines, Instant now,
+                          quorum::SegmentReport& report) {
+  std::string active;
+  bool is_damaged = false;  // then a dormant clone may be incomplete
+  for (const auto& [id, timeline] : timelines.active()) {
+    Add(ReportCopy(timelines, *timeline, now), report, active);
+    is_damaged = is_damaged || timeline->log.is_damaged();
   }
+  if (timelines.active().size() == timelines.size()) {
+    if (!active.empty()) report.unlisted_digest = Checksum(active) | 1;
+    return;
+  }
+  if (!is_damaged && last_.has_value() && last_->dormant_version == timelines.dormant_version() &&
+      last_->active == active) {
+    report.unlisted_digest = last_->digest;
+    return;
+  }
+  const size_t listed_active = std::exchange(report.copies, {}).size();
+  std::string unlisted;
+  for (const auto& [id, timeline] : timelines)
+    Add(ReportCopy(timelines, timeline, now), report, unlisted);
   if (!unlisted.empty()) report.unlisted_digest = Checksum(unlisted) | 1;
+  last_.reset();
+  if (report.copies.size() == listed_active)
+    last_ = Digested{timelines.dormant_version(), std::move(active), report.unlisted_digest};
 }
 
 quorum::CopiesPage ListCopies(const SegmentTimelines& timelines, TimelineId after, Instant now) {

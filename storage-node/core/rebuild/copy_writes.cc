@@ -97,6 +97,7 @@ FillSite::Task WriteFloor(FillSite& site, SegmentTimeline& own) {
     site.timelines().At(id).dropped = true;
     site.clones().KeepForClones();
     site.timelines().At(id).log.Retire();
+    site.timelines().ActivateAll();
   });
 }
 

@@ -273,9 +273,9 @@ std::set<PageNo> ReplacePages::Differences(FillSite& site,
 
 // The wrong version may be an inherited one, so the ancestors' pages are replaced as well.
 void ReplacePages::MarkDamaged(FillSite& site, const std::set<PageNo>& pages) {
-  for (auto& [id, timeline] : site.timelines()) {
+  for (const auto& [id, timeline] : site.timelines()) {
     if (!site.staged()->log.begun().path.Crosses(id)) continue;
-    timeline.condition.damaged_pages.insert(pages.begin(), pages.end());
+    site.timelines().At(id).condition.damaged_pages.insert(pages.begin(), pages.end());
   }
 }
 

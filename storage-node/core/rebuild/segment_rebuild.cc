@@ -41,7 +41,8 @@ void SegmentRebuild::Request(const std::vector<TimelineId>& timelines, Instant n
 }
 
 void SegmentRebuild::RequestLagging(Instant now, SegmentOutlet& out) {
-  for (auto& [id, timeline] : site_.timelines()) {
+  for (const auto& [id, active] : site_.timelines().active()) {
+    SegmentTimeline& timeline = *active;
     // If the running round does not help, the next gossip or refill notices it again.
     if (!std::exchange(timeline.lacks_old_log, false) || timeline.dropped || is_running()) continue;
     if (requested_.contains(id)) continue;

@@ -51,15 +51,23 @@ std::optional<quorum::RetentionReport> ReportRetention(const SegmentTimeline& ti
       .retained_from = timeline.manifest->retained_from,
       .window_ms = timeline.manifest->retention.window_ms,
       .writer_connected = HasWriterStream(timeline),
-      .epoch_opened = timeline.in_use == path.epoch() || vdl > path.fork_lsn()};
+      .epoch_opened = timeline.in_use == path.epoch() || vdl > path.fork_lsn(),
+      .needs_commit = timeline.manifest->replication.is_primary() &&
+                      quorum::HasBranchAbove(timeline.log.begun(), vdl)};
 }
 
 void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
                    SegmentOutlet& out) {
-  for (auto& [id, timeline] : timelines) {
+  for (const auto& [id, copy] : timelines) {
     const auto found = volumes.find(id);
-    if (found == volumes.end() || timelines.Alive(id) == nullptr) continue;
+    if (found == volumes.end()) continue;
     const auto& [to, retain_from, pgmrpl] = found->second;
+    // The command is repeated for as long as the volume is idle.
+    const bool raises_floor =
+        copy.manifest.has_value() && copy.manifest->retained_from < retain_from;
+    const bool is_news = raises_floor || std::min(copy.log.pgmrpl(), copy.log.vdl_heard()) < pgmrpl;
+    if (!is_news || timelines.Alive(id) == nullptr) continue;
+    SegmentTimeline& timeline = timelines.At(id);
     if (timeline.log.begun().path.epoch() != to.epoch || timeline.promised != to.epoch) continue;
     if (HasWriterStream(timeline) || timeline.held || timeline.adopting > 0) continue;
     // A clone of a branch can cap R at an LSN that is not on this history.
@@ -71,15 +79,21 @@ void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
   }
 }
 
+bool HasVdlToStore(const SegmentTimelines& timelines, const SegmentTimeline& timeline) {
+  const TimelineLog& log = timeline.log;
+  const Lsn vdl = log.vdl_heard();
+  const bool is_due = timelines.config().first_page == PageNo(0)
+                          ? !HasWriterStream(timeline)
+                          : std::min(log.pgmrpl(), vdl) > std::max(log.scl(), timeline.stored_vdl);
+  return is_due && vdl > timeline.stored_vdl && !timeline.dropped;
+}
+
 void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out) {
-  const bool is_first_pg = timelines.config().first_page == PageNo(0);
-  for (auto& [id, timeline] : timelines) {
+  for (const auto& [id, active] : timelines.active()) {
+    SegmentTimeline& timeline = *active;
     const TimelineLog& log = timeline.log;
     const Lsn vdl = log.vdl_heard();
-    const bool is_due =
-        is_first_pg ? !HasWriterStream(timeline)
-                    : std::min(log.pgmrpl(), vdl) > std::max(log.scl(), timeline.stored_vdl);
-    if (!is_due || vdl <= timeline.stored_vdl) continue;
+    if (!HasVdlToStore(timelines, timeline)) continue;
     if (timeline.coalescing || timeline.held || timeline.adopting > 0) continue;
     if (timelines.Alive(id) == nullptr || log.has_gap() || log.is_damaged()) continue;
     StoreBatch batch;

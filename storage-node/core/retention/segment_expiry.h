@@ -23,5 +23,6 @@ void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines, 
 // - In the others, once a copy's last record has expired. Other PGs then forget which LSNs they had,
 //   and only this VDL tells a recovery from quorum loss that the copy was idle and not stale.
 void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out);
+bool HasVdlToStore(const SegmentTimelines& timelines, const SegmentTimeline& timeline);
 
 }  // namespace hexad::storage_node

@@ -52,6 +52,7 @@ void SegmentHolds::CountLog(TimelineId timeline, uint64_t bytes) {
 void SegmentHolds::StartGrace(Duration length) {
   if (length == Duration()) return;
   grace_ = Grace{length};
+  timelines_.ActivateAll();
   for (const auto& [id, timeline] : timelines_) grace_->timelines.insert(id);
   CapFloors();
 }
@@ -122,7 +123,7 @@ std::vector<std::string> SegmentHolds::Readers(TimelineId timeline) const {
 }
 
 void SegmentHolds::CapFloors() {
-  for (auto& [id, timeline] : timelines_) timeline.log.SetReadHold(Lowest(id));
+  for (const auto& [id, timeline] : timelines_.active()) timeline->log.SetReadHold(Lowest(id));
 }
 
 }  // namespace hexad::storage_node

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage-node/core/idle/dormancy.h"
 #include "storage-node/core/segment.h"
 
 namespace hexad::storage_node {
@@ -12,7 +13,7 @@ void SweepQueue::OnTick(Instant now, const Segments& segments) {
   due_ = now + (disk_low_ ? std::min(period_, Duration::Seconds(1)) : period_);
   if (is_first || !checks_.empty()) return;
   for (const auto& [pg, segment] : segments) {
-    for (const auto& [id, timeline] : segment->timelines()) {
+    for (const auto& [id, timeline] : segment->timelines().active()) {
       checks_.push_back({pg, id, Step::kCoalesce});
       checks_.push_back({pg, id, Step::kSweep});
     }
@@ -25,7 +26,7 @@ void SweepQueue::SetDiskLow(bool low, Instant now) {
 }
 
 std::optional<CoalescePlan> SweepQueue::Next(const Segments& segments,
-                                             const std::multiset<PgId>& dropping) {
+                                             const std::multiset<PgId>& dropping, Instant now) {
   const auto find = [&](PgId pg) -> SegmentCoalescing* {
     const auto found = segments.find(pg);
     return found == segments.end() || dropping.contains(pg) ? nullptr
@@ -41,6 +42,8 @@ std::optional<CoalescePlan> SweepQueue::Next(const Segments& segments,
                     ? segment->PlanForFloor(check.timeline, disk_low_)
                     : segment->PlanSweep(check.timeline, SweepTrigger::kTimer, disk_low_);
     if (plan.has_value()) return plan;
+    if (check.step == Step::kSweep)
+      SuspendIfIdle(segments.at(check.pg)->timelines(), check.timeline, now);
   }
   SegmentCoalescing* segment = coalesced.has_value() ? find(coalesced->first) : nullptr;
   if (segment == nullptr) return std::nullopt;

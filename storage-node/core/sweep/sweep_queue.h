@@ -23,7 +23,7 @@ class SweepQueue {
 
   explicit SweepQueue(Duration period) : period_(period) {}
 
-  // Queues every timeline once per period, starting one period after the first call.
+  // Queues every active timeline once per period, starting one period after the first call.
   void OnTick(Instant now, const Segments& segments);
   Instant deadline() const { return due_.value_or(Instant()); }
   // A coalescing that Next did not plan has started.
@@ -33,8 +33,9 @@ class SweepQueue {
 
   // Whether Next goes before another coalescing.
   bool has_turn() const { return coalesced_.has_value(); }
-  // The next plan, already started at its segment.
-  std::optional<CoalescePlan> Next(const Segments& segments, const std::multiset<PgId>& dropping);
+  // The next plan, already started at its segment. A copy without one may become dormant.
+  std::optional<CoalescePlan> Next(const Segments& segments, const std::multiset<PgId>& dropping,
+                                   Instant now);
 
  private:
   enum class Step : uint8_t { kCoalesce, kSweep };

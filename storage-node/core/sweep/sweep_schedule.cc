@@ -53,6 +53,16 @@ uint64_t SweepSchedule::LogReleased(const Inputs& now) const {
   return caught_up ? last_->usage.log_bytes : 0;
 }
 
+bool SweepSchedule::is_settled() const {
+  return !running() && swept_.has_value() && swept_ == checked_ && !last_->postponed &&
+         last_->long_chain_bytes == 0;
+}
+
+bool SweepSchedule::FoundNoVersion(PageNo page, Lsn coalesced) const {
+  return swept_.has_value() && swept_->coalesced == coalesced && last_->pages.has_value() &&
+         !last_->pages->Contains(page);
+}
+
 SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
   if (trigger == SweepTrigger::kCoalesced && new_bytes_ < kLeastNewBytes) return SweepMode::kNone;
   if (swept_ == now && !last_->postponed && last_->long_chain_bytes == 0) return SweepMode::kNone;
@@ -119,6 +129,7 @@ void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
     const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
     replaced_ = std::exchange(last_->replaced, {});
+    if (!swept_->dropped) last_->pages.reset();
     const bool is_in_vain = result->versions >= kKeysScannedPerCheck &&
                             result->dropped_bytes < VersionBytes(result->usage) / kNegligibleShare;
     in_vain_ = is_in_vain ? std::min(in_vain_ + 1, kMaxInVain) : 0;

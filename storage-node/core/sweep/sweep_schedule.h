@@ -49,6 +49,12 @@ class SweepSchedule {
   }
 
   bool running() const { return running_.has_value(); }
+  // The last timer found the timeline as the last sweep left it, and that left no work.
+  bool is_settled() const;
+  // At the last timer, the timeline kept coalesced log for a peer or a follower.
+  bool keeps_log() const { return !checked_ || checked_->log_needed_above < checked_->coalesced; }
+  // The timeline is dropped, and the page store is known to have no version of this page in it.
+  bool FoundNoVersion(PageNo page, Lsn coalesced) const;
   const std::optional<SweepResult>& last() const { return last_; }
   // Of the last sweep, unless versions were replaced since.
   const quorum::PageSet& replaced_pages() const { return replaced_; }

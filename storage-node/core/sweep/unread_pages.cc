@@ -60,11 +60,21 @@ quorum::UnreadPages FindUnreadPages(const SegmentTimelines& timelines) {
   return unread;
 }
 
-uint64_t UnreadPagesPoll::Fingerprint() const {
-  const auto has_replaced = [](const auto& entry) {
-    return !entry.second.sweep.replaced_pages().empty();
+uint64_t UnreadPagesPoll::Fingerprint() {
+  const auto has_replaced = [](const SegmentTimeline& timeline) {
+    return !timeline.sweep.replaced_pages().empty();
   };
-  if (std::ranges::none_of(timelines_, has_replaced)) return 0;
+  // Only a change of an active copy can give the first one replaced pages.
+  if (fingerprint_ == 0 && none_at_version_ == timelines_.dormant_version() &&
+      std::ranges::none_of(timelines_.active(),
+                           [&](const auto& entry) { return has_replaced(*entry.second); })) {
+    return 0;
+  }
+  if (std::ranges::none_of(timelines_,
+                           [&](const auto& entry) { return has_replaced(entry.second); })) {
+    none_at_version_ = timelines_.dormant_version();
+    return 0;
+  }
   std::string state;
   AppendLe(state, timelines_.partial().size());
   for (const auto& [id, timeline] : timelines_) {

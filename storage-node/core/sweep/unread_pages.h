@@ -35,11 +35,12 @@ class UnreadPagesPoll {
   };
 
   // Changes whenever the result of FindUnreadPages may; 0 if that is empty.
-  uint64_t Fingerprint() const;
+  uint64_t Fingerprint();
   bool IsFreeable(const quorum::UnreadPages& unread) const;
 
   SegmentTimelines& timelines_;
   uint64_t fingerprint_ = 0;
+  uint64_t none_at_version_ = 0;  // the last dormant_version at which no copy had replaced pages
   Instant due_ = Instant::Never();
   int repeats_ = 0;  // polls since the fingerprint changed; the delay doubles with each
   std::optional<Poll> poll_;

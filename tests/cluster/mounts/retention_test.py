@@ -67,6 +67,24 @@ class RetentionTest(ClusterTest):
         for volume in ("copy", "v"):
             self.assertEqual((self.mount(volume, volume) / "note").read_bytes(), b"old")
 
+    def test_undone_loads_expire_although_nothing_is_committed(self):
+        vdls = {}
+        for volume in ("mounted", "closed"):
+            self.hexad("volume", "create", volume, "--page-size", "8192")
+            files = self.mount(volume, volume)
+            write(files / "note", b"kept")
+            vdls[volume] = self.json("history", volume)["vdl"]
+            write(files / "big", os.urandom(FILE_BYTES))
+            self.hexad("umount", volume)
+            self.hexad("backtrack", volume, "--to", vdls[volume])
+            self.assertEqual(self.json("history", volume)["vdl"], vdls[volume])
+            self.hexad("volume", "retain", volume, "--retention", "2s")
+        files = self.mount("mounted", "again")
+        self.expire()
+        write(files / "later", b"new")
+        self.assertEqual(sorted(os.listdir(files)), ["later", "note"])
+        self.assertEqual(os.listdir(self.mount("closed", "reopened")), ["note"])
+
 
 if __name__ == "__main__":
     main(private_mounts=True)

@@ -50,12 +50,12 @@ class Levels(ClusterTest):
         self.assertRegex(result.stdout + result.stderr, f"is at level {level}, and Hexad .*install the newer release")
 
     def test_upgrade_rollback_and_finish(self):
-        self.assertEqual(self.levels(), [3] * 6, "a new cluster")
+        self.assertEqual(self.levels(), [4] * 6, "a new cluster")
         self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
         self.use(self.new)
         self.restart("n1", "compute")
         self.assertIn(f"n2 runs Hexad {self.version}", self.hexad("upgrade", "--finish", code=REFUSED))
-        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +99.0.0 +3 +4\n.*can be installed again")
+        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +99.0.0 +4 +5\n.*can be installed again")
         self.use(self.old)
         self.restart("n1", "compute")
 
@@ -65,7 +65,7 @@ class Levels(ClusterTest):
                          f"compute on .* runs Hexad {self.version}")
         self.restart("compute")
         self.wait_for("the old compute's streams to close", lambda: not any(
-            caller["max_level"] == 3 and caller["connected"] for caller in self.json("upgrade")["callers"]))
+            caller["max_level"] == 4 and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("kill", "n4")
         self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=REFUSED))
         self.hexad("restart", "n4")
@@ -73,24 +73,24 @@ class Levels(ClusterTest):
         self.assertIn(f"this command runs Hexad {self.version}",
                       self.hexad("upgrade", "--finish", code=REFUSED))
         self.use(self.new)
-        self.assertEqual(self.levels(), [3] * 6)
-        self.assertIn("is at level 4 now", self.hexad("upgrade", "--finish"))
         self.assertEqual(self.levels(), [4] * 6)
+        self.assertIn("is at level 5 now", self.hexad("upgrade", "--finish"))
+        self.assertEqual(self.levels(), [5] * 6)
         self.assertEqual(self.json("upgrade", "--finish")["state"], "current")
         self.commit()
 
         self.use(self.old)
-        self.assertIn(f"Hexad 99.0.0 at level 4, the caller is Hexad {self.version} (level 3)",
+        self.assertIn(f"Hexad 99.0.0 at level 5, the caller is Hexad {self.version} (levels 3 and 4)",
                       self.hexad("upgrade"))
         self.use(self.new)
         self.hexad("kill", "n1")
-        self.assert_node_exits(self.old, "n1", level=4)
+        self.assert_node_exits(self.old, "n1", level=5)
         # An empty directory does not tell the old release that it is too old. Its peers do.
         shutil.rmtree(self.data("n1"))
-        self.assert_node_exits(self.old, "n1", level=4)
+        self.assert_node_exits(self.old, "n1", level=5)
         self.hexad("restart", "n1")
         self.hexad("status", "--wait", "--timeout", "100s")
-        self.assertEqual(self.levels(), [4] * 6)
+        self.assertEqual(self.levels(), [5] * 6)
         self.assertEqual(self.column("select a from t order by a"), list(range(1, self.rows + 1)))
 
     def test_an_old_client_holds_up_the_finish_and_a_wiped_node_learns_the_level(self):
@@ -102,7 +102,7 @@ class Levels(ClusterTest):
             caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
         self.assertEqual(refusal["blockers"],
-                         [f"client on 127.0.0.1 runs Hexad {self.version}, which does not speak level 4"])
+                         [f"client on 127.0.0.1 runs Hexad {self.version}, which does not speak level 5"])
         bench.terminate()
         bench.wait()
         self.wait_for("the nodes to see its streams close", lambda: not any(
@@ -110,7 +110,7 @@ class Levels(ClusterTest):
         self.hexad("upgrade", "--finish")
 
         self.hexad("wipe", "n2")
-        self.wait_for("n2 to learn the level", lambda: self.levels() == [4] * 6)
+        self.wait_for("n2 to learn the level", lambda: self.levels() == [5] * 6)
 
 
 if __name__ == "__main__":

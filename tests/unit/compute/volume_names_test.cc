@@ -41,11 +41,15 @@ class Name {
     if (next.ok()) value_ = *std::move(next);
     return next.status();
   }
-  absl::Status RegisterAsVolume(const VolumeEntry& entry) {
-    return Apply([&](const std::string& now) { return RegisterVolume(now, entry); });
+  absl::Status Mark() {
+    return Apply([&](const std::string& now) { return MarkFreeName(now, "dev", ++random_); });
   }
+  bool Compact() {
+    return !value_.empty() && IsObsolete(NameKey("dev"), value_, {}) && (value_.clear(), true);
+  }
+  absl::Status RegisterAsVolume(const VolumeEntry& entry) { return RegisterAsClone(value_, entry); }
   absl::Status RegisterAsClone(const std::string& before, const VolumeEntry& entry) {
-    return Apply([&](const std::string& now) { return RegisterClone(now, before, entry); });
+    return Apply([&](const std::string& now) { return RegisterVolume(now, before, entry); });
   }
   absl::Status TakeFrom(uint64_t timeline) {
     return Apply([&](const std::string& now) {
@@ -92,7 +96,7 @@ TEST(VolumeNamesTest, AVolumeWithoutAStoredIdHasThatOfItsTimeline) {
 TEST(VolumeNamesTest, ARepeatedRegistrationKeepsANewerPolicy) {
   VolumeEntry used = Entry(0xB);
   used.policy.is_protected = true;
-  EXPECT_EQ(RegisterClone(EncodeEntry(used), "", Entry(0xB)).value_or(""), EncodeEntry(used));
+  EXPECT_EQ(RegisterVolume(EncodeEntry(used), "", Entry(0xB)).value_or(""), EncodeEntry(used));
 }
 
 TEST(VolumeNamesTest, ACreatorThatPausedUntilItsCloneWasDroppedDoesNotGetTheName) {
@@ -149,18 +153,31 @@ TEST(VolumeNamesTest, WhatIsDoneTwiceIsDoneOnce) {
   EXPECT_TRUE(name.RegisterAsClone(taken, Entry(0xC)).ok());
   EXPECT_TRUE(name.Free(Entry(0xC)).ok());
   EXPECT_TRUE(name.Free(Entry(0xC)).ok());
-  EXPECT_TRUE(absl::IsNotFound(name.RegisterAsVolume(Entry(0xC)))) << "it was dropped";
+  EXPECT_EQ(UserErrorOf(name.RegisterAsClone(taken, Entry(0xC))), UserError::kRetry)
+      << "it was dropped";
   EXPECT_EQ(name.Owner(), 0U);
 }
 
-// Creators, sweeps and users who create and drop volumes, all of one name, each stopped between any
+TEST(VolumeNamesTest, ACreatorWhoseResponseWasLostDoesNotBringAForgottenVolumeBack) {
+  Name name;
+  ASSERT_TRUE(name.Mark().ok());
+  const std::string before = name.value();
+  ASSERT_TRUE(name.RegisterAsClone(before, Entry(0xB)).ok());
+  EXPECT_FALSE(name.Compact());
+  ASSERT_TRUE(name.Free(Entry(0xB)).ok());
+  ASSERT_TRUE(name.Compact());
+  EXPECT_EQ(UserErrorOf(name.RegisterAsClone(before, Entry(0xB))), UserError::kRetry);
+  EXPECT_EQ(name.Owner(), 0U);
+}
+
+// Creators, sweeps, compactions and users who create and drop volumes, all of one name, each stopped between any
 // two of its steps for as long as chance has it.
 class World {
  public:
   explicit World(uint64_t seed) : prng_(seed) {}
 
   void Step() {
-    switch (prng_.Below(6)) {
+    switch (prng_.Below(7)) {
       case 0:
         return Begin();
       case 1:
@@ -171,6 +188,9 @@ class World {
         return Sweep();
       case 4:
         return Drop();
+      case 5:
+        if (prng_.OneIn(3)) name_.Compact();
+        return;
       default:
         return CreateVolume();
     }
@@ -192,7 +212,7 @@ class World {
   };
 
   void Begin() {
-    if (name_.Owner() == 0 && creators_.size() < 3) creators_.push_back({++newest_, name_.value()});
+    if (creators_.size() < 3 && name_.Mark().ok()) creators_.push_back({++newest_, name_.value()});
   }
   void Make() {
     if (creators_.empty()) return;
@@ -264,7 +284,7 @@ TEST(VolumeNamesTest, NoNameEverPointsToNothing) {
   int refused = 0;
   for (uint64_t seed = 1; seed <= 2000; ++seed) {
     World world(seed);
-    for (int step = 0; step < 100 && !HasFailure(); ++step) {
+    for (int step = 0; step < 120 && !HasFailure(); ++step) {
       world.Step();
       world.Check();
     }

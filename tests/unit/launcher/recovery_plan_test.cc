@@ -152,6 +152,20 @@ TEST_F(RecoveryPlan, AVolumeWithGlobalTablesIsCutIfItMayLackCommits) {
   EXPECT_EQ(Main().fate, Fate::kMayLack) << "the job was stopped";
 }
 
+TEST_F(RecoveryPlan, OnlyAReadQuorumProvesThatARegisterWasForgotten) {
+  Write("BaAaAA");
+  Node(1).registers["server/main"] = {{1, 1}, {1, 1}, "stale or live"};
+  Node(2).report->floors = {.promised = 9, .forgotten = 8};
+  const quorum::Ballot kept{quorum::BallotFloor(8).number, 1};
+  Node(2).registers["name/main"].accepted = kept;
+  LoseFrom(4);
+  EXPECT_EQ(Make().registers.at("server/main"), "");
+  EXPECT_NE(Make().registers.at("name/main"), "");
+  EXPECT_EQ(Make().registers.at("healing"), "10");
+  LoseFrom(3);
+  EXPECT_EQ(Make().registers.at("server/main"), "stale or live");
+}
+
 TEST_F(RecoveryPlan, APgThatLacksRecordsCutsTheVolumeAtTheLastWholeCommit) {
   Write("aBAaBAA");
   LoseFrom(3);

@@ -62,6 +62,10 @@ TEST(SegmentState, ComesBackWholeOrNotAtAll) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeCoalesced(Encode(above_vdl)).status()));
   RoundTrip(NodeIdentity{ClusterId(5), {{NodeId("n1"), AzId("a"), Incarnation(9)}}},
             DecodeIdentity);
+  NodeIdentity compacted{.cluster = ClusterId(5), .roster = {}, .healing = 7, .forgotten = 6};
+  RoundTrip(compacted, DecodeIdentity);
+  compacted.forgotten = 8;
+  EXPECT_TRUE(absl::IsDataLoss(DecodeIdentity(Encode(compacted)).status()));
 }
 
 // What commit 5e8ccd4 stored: the third format, each branch with all of its steps.

@@ -100,6 +100,19 @@ TEST_F(ExpiryPlannerTest, NothingExpiresInAnInterruptedEpochOrAfterALostQuorum) 
   EXPECT_EQ(RunFor(100).retain_from, Lsn::None());
 }
 
+TEST_F(ExpiryPlannerTest, AnUnusedBacktrackGetsAnEmptyCommitAfterAWindowWithoutAWriter) {
+  for (int i = 0; i < 6; ++i) Copy(i).retention->needs_commit = true;
+  RunFor(60);
+  EXPECT_TRUE(planner.need_commit().empty());
+  RunFor(1);
+  EXPECT_EQ(planner.need_commit(), std::vector<std::string>{"v"});
+  RunFor(1);
+  EXPECT_TRUE(planner.need_commit().empty());
+  Copy(5).retention->writer_connected = true;
+  RunFor(59);
+  EXPECT_TRUE(planner.need_commit().empty()) << "the writer makes it";
+}
+
 TEST_F(ExpiryPlannerTest, ABacktrackStartsTheWindowAgain) {
   RunFor(50);
   for (int i = 0; i < 6; ++i) {

@@ -108,7 +108,8 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
                       found.size() == most,
                       core.Report(now_, false).incarnation,
                       core.voters(),
-                      core.seat()});
+                      core.seat(),
+                      core.floors()});
   }
   void Fill(const NodeId&, const quorum::FillAsk&, Duration,
             Done<quorum::FillAnswer> done) override {

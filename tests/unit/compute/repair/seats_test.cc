@@ -197,6 +197,9 @@ TEST_F(SeatsTest, AReadStartsOverIfVotersFailBetweenItsRounds) {
 }
 
 TEST_F(SeatsTest, ThreeConcurrentMovesThatFailLeaveAQuorum) {
+  nodes_->Hang({2, 4});  // so that each move must decide it anew
+  Set("k", "new");
+  nodes_->Hang({});
   nodes_->unreachable_key = "k";
   std::vector<quorum::Voter> others = {Entry(3, 8), Entry(5, 9)};
   nodes_->before_order = [&](const NodeId&, const DiskOrder&) {
