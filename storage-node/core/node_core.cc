@@ -54,7 +54,7 @@ void NodeCore::Step(const Input& in, Instant now, Effects& out) {
   if (!changing_.empty()) {
     // Rebuilds fetch log between two coalescings, but not at twice the limit. That wait ends, since
     // the node takes no other log there. If coalescing fails, a rebuild may be the cure.
-    if (hot_bytes_ >= 2 * options_.hot_log_limit_bytes && !coalescing_failed_) MaybeCoalesce(out);
+    if (hot_.total() >= 2 * options_.hot_log_limit_bytes && !coalescing_failed_) MaybeCoalesce(out);
     AdvanceChanges(now, out);
   }
   if (sweeps_.has_turn()) MaybeSweep(now, out);
@@ -68,7 +68,7 @@ Instant NodeCore::NextDeadline() const {
   return std::min({stamps, gossip_due_, sweeps_.deadline(), NextDeadlineOfChanges()});
 }
 
-bool NodeCore::overloaded() const { return hot_bytes_ >= options_.hot_log_limit_bytes / 4 * 3; }
+bool NodeCore::overloaded() const { return hot_.total() >= options_.hot_log_limit_bytes / 4 * 3; }
 
 size_t NodeCore::uncoalesced_bytes(PgId pg) const {
   const Segment* segment = Find(pg);
@@ -282,9 +282,10 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
   if (!visit) return;
   pace_.OnVisit(now);
   for (const auto& [pg, segment] : segments_) segment->timelines().MemberSince(now);
-  has_urgent_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
-    return entry.second->coalescing().IsUrgent();
-  });
+  urgent_.clear();
+  for (const auto& [pg, bytes] : hot_.by_pg()) {
+    if (segments_.at(pg)->coalescing().IsUrgent()) urgent_.insert(pg);
+  }
   Outlet outlet(*this, out);
   // From where the last round stopped: there may be more segments than a round has questions, and
   // more of them behind than it can help.
@@ -368,30 +369,32 @@ void NodeCore::MaybeCoalesce(Effects& out) {
   const bool early = BUGGIFY(coalescing_starts_early);
   // A first coalescing comes earlier (SegmentCoalescing::DueAt), but with as many members not before this.
   const size_t first = options_.coalesce_at_bytes / quorum::kMaxMembers;
-  if (hot_bytes_ < first && !early && !has_urgent_) return;
-  // Looking costs a walk over all segments: after one that found nothing, wait for news.
+  if (hot_.total() < first && !early && urgent_.empty()) return;
+  // Looking costs a walk over the hot segments: after one that found nothing, wait for news.
   const size_t news = std::min(kLookAgainBytes, options_.coalesce_at_bytes / 2);
-  if (idle_at_bytes_.has_value() && hot_bytes_ < *idle_at_bytes_ + news) return;
+  if (idle_at_bytes_.has_value() && hot_.total() < *idle_at_bytes_ + news) return;
   // Over all segments half the limit is in use: then the largest goes first, however small.
-  const bool pressed = hot_bytes_ >= options_.hot_log_limit_bytes / 2;
+  const bool pressed = hot_.total() >= options_.hot_log_limit_bytes / 2;
   if (pressed) SOMETIMES(coalescer_is_pressed);
   const size_t due = pressed || early ? 1 : options_.coalesce_at_bytes;
   std::vector<std::pair<size_t, PgId>> by_size;
-  for (const auto& [pg, segment] : segments_) {
-    const bool wanted = segment->coalescing().IsDue(due) || segment->coalescing().IsUrgent();
-    if (wanted && !dropping_.contains(pg)) by_size.emplace_back(segment->hot_bytes(), pg);
+  for (const auto& [pg, bytes] : hot_.by_pg()) {
+    const bool may_be_due = bytes >= due / quorum::kMaxMembers || urgent_.contains(pg);
+    if (may_be_due && !dropping_.contains(pg)) by_size.emplace_back(bytes, pg);
   }
   std::sort(by_size.rbegin(), by_size.rend());
   for (const auto& [bytes, pg] : by_size) {
     SegmentCoalescing& coalescing = segments_.at(pg)->coalescing();
-    auto plan = coalescing.Plan(coalescing.IsDue(due) ? due : 1);
+    const bool is_due = coalescing.IsDue(due);
+    if (!is_due && !coalescing.IsUrgent()) continue;
+    auto plan = coalescing.Plan(is_due ? due : 1);
     if (!plan.has_value()) continue;
     idle_at_bytes_.reset();
     sweeps_.OnCoalescing(pg, plan->timeline);
     return StartCoalescing(*std::move(plan), out);
   }
-  idle_at_bytes_ = hot_bytes_;
-  has_urgent_ = false;
+  idle_at_bytes_ = hot_.total();
+  urgent_.clear();
 }
 
 void NodeCore::On(const Coalesced& coalesced, Instant now, Effects& out) {
@@ -437,7 +440,7 @@ void NodeCore::CheckInvariants() const {
     segment->CheckInvariants();
     hot_bytes += segment->hot_bytes();
   }
-  INVARIANT(hot_bytes == hot_bytes_);
+  INVARIANT(hot_bytes == hot_.total());
 }
 
 }  // namespace hexad::storage_node

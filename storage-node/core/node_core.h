@@ -25,6 +25,7 @@
 #include "quorum/sets/register.h"
 #include "storage-node/core/fill_share.h"
 #include "storage-node/core/idle/gossip_summaries.h"
+#include "storage-node/core/idle/hot_log_sizes.h"
 #include "storage-node/core/idle/idle_pace.h"
 #include "storage-node/core/node_messages.h"
 #include "storage-node/core/stamps/stamp_guard.h"
@@ -168,7 +169,7 @@ class NodeCore {
   // Three quarters of the hot log's limit are in use: the host should stop reading from streams
   // that append until the coalescer has caught up.
   bool overloaded() const;
-  size_t uncoalesced_bytes() const { return hot_bytes_; }
+  size_t uncoalesced_bytes() const { return hot_.total(); }
   size_t uncoalesced_bytes(PgId pg) const;
 
  private:
@@ -276,7 +277,7 @@ class NodeCore {
   bool IsFormed() const { return identity_.cluster != ClusterId(); }
   absl::Status LoadRegister(const std::string& name, std::string_view key, std::string_view value);
   absl::Status CheckCluster(ClusterId cluster) const;
-  // The segment, with its share of hot_bytes_ kept right around what `act` does to it.
+  // The segment, with its share of hot_ kept right around what `act` does to it.
   template <class Act>
   void WithSegment(Segment& segment, Effects& out, Act act);
 
@@ -299,10 +300,10 @@ class NodeCore {
   std::deque<Pending> pending_;  // by ticket
   std::optional<std::tuple<Ticket, PgId, TimelineId, Lsn>> coalescing_;
   bool coalescing_failed_ = false;  // the last one that ended
-  size_t hot_bytes_ = 0;            // over all segments, after each step
-  // After an attempt that found nothing to coalesce: what hot_bytes_ was then.
+  HotLogSizes hot_;                 // after each step
+  // After an attempt that found nothing to coalesce: the total of hot_ then.
   std::optional<size_t> idle_at_bytes_;
-  bool has_urgent_ = false;  // as of the last tick: a little hot log is coalesced for it, too
+  std::set<PgId> urgent_;  // as of the last tick: a little hot log is coalesced for them, too
   SweepQueue sweeps_{options_.sweep_every};
   std::unique_ptr<Scrub> scrub_;
   bool reserved_ = false;                         // by the scrub: no coalescing starts

@@ -142,9 +142,8 @@ absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
 absl::Status NodeCore::LoadBoxcar(PgId pg, TimelineId timeline, Lsn first_lsn, BytesRef bytes) {
   const auto segment = segments_.find(pg);
   INVARIANT(segment != segments_.end());
-  const size_t before = segment->second->hot_bytes();
   auto status = segment->second->LoadBoxcar(timeline, first_lsn, std::move(bytes));
-  hot_bytes_ += segment->second->hot_bytes() - before;
+  hot_.Set(pg, segment->second->hot_bytes());
   return status;
 }
 
@@ -464,15 +463,14 @@ void NodeCore::Finish(DropWait& wait, bool persisted, Effects& out) {
       segment->second->clones().FinishDrop(wait.timeline, {}, false);
       continue;
     }
-    hot_bytes_ -= segment->second->hot_bytes();
+    hot_.Set(pg, 0);
     segments_.erase(segment);
   }
   for (const auto& [pg, plan] : wait.parts) {
     const auto segment = segments_.find(pg);
     if (segment == segments_.end()) continue;
-    const size_t before = segment->second->hot_bytes();
     segment->second->clones().FinishDrop(wait.timeline, plan, persisted);
-    hot_bytes_ = hot_bytes_ - before + segment->second->hot_bytes();
+    hot_.Set(pg, segment->second->hot_bytes());
   }
   out.push_back(DropSegmentsDone{
       wait.call, persisted ? absl::OkStatus() : absl::ResourceExhaustedError("disk full")});

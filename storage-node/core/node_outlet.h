@@ -22,14 +22,14 @@ class NodeCore::Outlet : public SegmentOutlet {
   void Emit(NodeEffect effect) override { out_.push_back(std::move(effect)); }
   bool MayTake(bool closes_gap, size_t taken_bytes) const override {
     const size_t limit = node_.options_.hot_log_limit_bytes * (closes_gap ? 2 : 1);
-    return node_.hot_bytes_ + taken_bytes < limit && !BUGGIFY(segment_takes_nothing_now);
+    return node_.hot_.total() + taken_bytes < limit && !BUGGIFY(segment_takes_nothing_now);
   }
   HotLogPressure Pressure() const override {
     const size_t limit = node_.options_.hot_log_limit_bytes;
-    if (node_.hot_bytes_ < limit) return HotLogPressure::kNone;
+    if (node_.hot_.total() < limit) return HotLogPressure::kNone;
     const bool makes_room = node_.coalescing_.has_value() && !node_.coalescing_failed_;
-    return makes_room && node_.hot_bytes_ >= 2 * limit ? HotLogPressure::kDraining
-                                                       : HotLogPressure::kFull;
+    return makes_room && node_.hot_.total() >= 2 * limit ? HotLogPressure::kDraining
+                                                         : HotLogPressure::kFull;
   }
 
  private:
@@ -40,9 +40,8 @@ class NodeCore::Outlet : public SegmentOutlet {
 template <class Act>
 void NodeCore::WithSegment(Segment& segment, Effects& out, Act act) {
   Outlet outlet(*this, out);
-  const size_t before = segment.hot_bytes();
   act(segment, outlet);
-  hot_bytes_ = hot_bytes_ - before + segment.hot_bytes();
+  hot_.Set(segment.config().membership.pg, segment.hot_bytes());
   if (segment.has_work()) changing_.insert(segment.config().membership.pg);
   if (segment.gossip().may_wait()) waiting_for_room_.insert(segment.config().membership.pg);
 }

@@ -187,7 +187,7 @@ void NodeCore::AdvanceChanges(Instant now, Effects& out) {
       changing_, [&](PgId pg) { return Find(pg) != nullptr && Find(pg)->rebuild().is_running(); });
   // An idle coalescer may need the missing log to make room, so only a busy or blocked one counts.
   const bool pressed =
-      (coalescing_.has_value() || reserved_) && hot_bytes_ >= options_.hot_log_limit_bytes / 2;
+      (coalescing_.has_value() || reserved_) && hot_.total() >= options_.hot_log_limit_bytes / 2;
   for (auto next = changing_.begin(); next != changing_.end();) {
     const PgId pg = *next++;
     Segment* segment = Find(pg);

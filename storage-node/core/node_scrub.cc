@@ -123,7 +123,7 @@ void NodeCore::On(const LogFileDamaged& damage, Instant, Effects&) {
   Segment* segment = Find(damage.pg);
   if (segment == nullptr) return;
   segment->coalescing().Request(damage.timeline, damage.boxcar);
-  has_urgent_ = true;
+  urgent_.insert(damage.pg);
   idle_at_bytes_.reset();
 }
 

@@ -146,6 +146,7 @@ Lsn TimelineLog::BaseOn(const PgPath& path) const {
 }
 
 const Branch* TimelineLog::BranchToFill(bool trust_scl) const {
+  if (begun_.branches.empty()) return nullptr;
   const Branch* lowest = nullptr;
   Lsn whole_to;
   const Lsn floor = FloorAt(Lsn::Max());
@@ -169,7 +170,10 @@ std::optional<Lsn> TimelineLog::Lacking(const Branch& branch, Lsn floor) const {
 }
 
 // LSNs rise over all epochs of a timeline: what other histories hold below that is no news.
-Lsn TimelineLog::BranchesWholeTo() const { return BranchesWholeTo(FloorAt(Lsn::Max())); }
+Lsn TimelineLog::BranchesWholeTo() const {
+  if (begun_.branches.empty()) return Lsn::Max();  // FloorAt visits every clone
+  return BranchesWholeTo(FloorAt(Lsn::Max()));
+}
 
 Lsn TimelineLog::BranchesWholeTo(Lsn floor) const {
   Lsn whole = Lsn::Max();
