@@ -89,10 +89,10 @@ std::string NodesOf(const quorum::Membership& pg, MemberSet members) {
 
 }  // namespace
 
-std::string DescribeAnswers(const quorum::Membership& pg, size_t index, bool writing,
-                            MemberSet answered, MemberSet down) {
+std::string DescribeAnswers(const quorum::Membership& pg, bool writing, MemberSet answered,
+                            MemberSet down) {
   const size_t need = writing ? pg.write : pg.copies() - pg.write + 1;
-  std::string text = absl::StrCat("PG ", index, ": ", answered.size(), " of ", need, " answers");
+  std::string text = absl::StrCat(answered.size(), " of ", need, " answers");
   if (std::ranges::any_of(pg.replacing, &quorum::Replacement::both)) {
     absl::StrAppend(&text, " among the old and among the new members");
   }

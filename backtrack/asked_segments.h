@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
 #include "quorum/sets/membership.h"
@@ -95,9 +96,9 @@ std::vector<NodeId> StrangersToPoll(const quorum::Membership& pg,
 // Installs `pg` at the segment that `request` goes to.
 quorum::Install InstallBefore(const quorum::SegmentRequest& request, const quorum::Membership& pg);
 
-// "PG 0: 3 of 4 answers (n1 n2 n4), down or another disk: n5". `index`: of the PG.
-std::string DescribeAnswers(const quorum::Membership& pg, size_t index, bool writing,
-                            quorum::MemberSet answered, quorum::MemberSet down);
+// "3 of 4 answers (n1 n2 n4), down or another disk: n5"
+std::string DescribeAnswers(const quorum::Membership& pg, bool writing, quorum::MemberSet answered,
+                            quorum::MemberSet down);
 
 template <class Pg>
 class AskedSegments {
@@ -318,11 +319,26 @@ class AskedSegments {
     }
     return next;
   }
-  // How far a PG is with a question, for which it needs a read or a write quorum.
-  std::string Describe(const Pg& pg, bool writing, Has has) const {
-    const quorum::MemberSet answered = Those(pg, has);
-    const auto all = quorum::MemberSet::FirstN(static_cast<int>(pg.members.size()));
-    return DescribeAnswers(pg.membership, IndexOf(pg), writing, answered, all - Up(pg) - answered);
+  // How far the concerned PGs are with a question, for which each needs a read or a write quorum. It
+  // names those with the fewest answers.
+  std::string Describe(bool writing, Has has, absl::FunctionRef<bool(const Pg&)> concerns) const {
+    constexpr size_t kMaxNamed = 3;
+    std::vector<const Pg*> asked;
+    for (const Pg& pg : pgs_) {
+      if (concerns(pg)) asked.push_back(&pg);
+    }
+    std::ranges::stable_sort(asked, {}, [&](const Pg* pg) { return Those(*pg, has).size(); });
+    std::string text;
+    for (size_t i = 0; i < std::min(asked.size(), kMaxNamed); ++i) {
+      const Pg& pg = *asked[i];
+      const quorum::MemberSet answered = Those(pg, has);
+      const auto all = quorum::MemberSet::FirstN(static_cast<int>(pg.members.size()));
+      absl::StrAppend(&text, i == 0 ? ": PG " : "; PG ", IndexOf(pg), ": ",
+                      DescribeAnswers(pg.membership, writing, answered, all - Up(pg) - answered));
+    }
+    if (asked.size() > kMaxNamed)
+      absl::StrAppend(&text, "; and ", asked.size() - kMaxNamed, " more");
+    return text;
   }
 
  private:

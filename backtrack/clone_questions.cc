@@ -73,14 +73,10 @@ std::string Clone::Describe() const {
                                            "pinning",
                                            "installing",
                                            "done"};
-  std::string text = kNames[static_cast<int>(phase_)];
-  for (const Pg& pg : pgs_) {
-    if (!Concerns(pg)) continue;
-    absl::StrAppend(&text, pgs_.IndexOf(pg) == 0 ? ": " : "; ",
-                    pgs_.Describe(pg, /*writing=*/true,
-                                  [this](const Member& member) { return HasAnswered(member); }));
-  }
-  return text;
+  return kNames[static_cast<int>(phase_)] +
+         pgs_.Describe(
+             /*writing=*/true, [this](const Member& member) { return HasAnswered(member); },
+             [this](const Pg& pg) { return Concerns(pg); });
 }
 
 }  // namespace hexad::backtrack

@@ -328,11 +328,7 @@ std::string OpeningRun::Describe() const {
   if (phase_ == Phase::kRefilling && lease_.polling()) text += ", waiting for the previous lease";
   const bool writing = phase_ == Phase::kRefilling || phase_ == Phase::kBeginning;
   const auto answered = [this](const Member& member) { return member.HasAnswered(phase_); };
-  for (const Pg& pg : pgs_) {
-    absl::StrAppend(&text, pgs_.IndexOf(pg) == 0 ? ": " : "; ",
-                    pgs_.Describe(pg, writing, answered));
-  }
-  return text;
+  return text + pgs_.Describe(writing, answered, [](const Pg&) { return true; });
 }
 
 }  // namespace hexad::backtrack

@@ -39,6 +39,7 @@ quorum::Membership Filling(uint64_t pg = 1, int node = 5) {
 }
 
 bool HasAnswered(const Answer& member) { return member.has_answered; }
+bool Any(const Pg& /*pg*/) { return true; }
 
 class Asked : public ::testing::Test {
  protected:
@@ -164,10 +165,22 @@ TEST_F(Asked, ADescriptionSaysWhoAnsweredAndWhoCannot) {
   pgs.StartWith(FourMembers(1));
   for (const int node : {1, 2}) Up(node);
   Hear(2);
-  EXPECT_EQ(pgs.Describe(pgs[0], /*writing=*/false, HasAnswered),
-            "PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
-  EXPECT_EQ(pgs.Describe(pgs[0], /*writing=*/true, HasAnswered),
-            "PG 0: 1 of 3 answers (n2), down or another disk: n3 n4");
+  EXPECT_EQ(pgs.Describe(/*writing=*/false, HasAnswered, Any),
+            ": PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
+  EXPECT_EQ(pgs.Describe(/*writing=*/true, HasAnswered, Any),
+            ": PG 0: 1 of 3 answers (n2), down or another disk: n3 n4");
+}
+
+TEST_F(Asked, ADescriptionOfAWideVolumeNamesOnlyThePgsThatLagMost) {
+  std::vector<quorum::Membership> all;
+  all.reserve(200);
+  for (uint64_t pg = 1; pg <= 200; ++pg) all.push_back(FourMembers(pg));
+  pgs.StartWith(all.front());
+  ASSERT_TRUE(pgs.Grow(all));
+  for (const int node : {1, 2, 3, 4}) Up(node);
+  Hear(2);
+  EXPECT_EQ(pgs.Describe(/*writing=*/true, HasAnswered, Any),
+            ": PG 1: 0 of 3 answers; PG 2: 0 of 3 answers; PG 3: 0 of 3 answers; and 197 more");
 }
 
 // --- memberships
@@ -182,8 +195,8 @@ TEST_F(Asked, ANewerMembershipVoidsTheAnswersUnderTheOneBefore) {
   Hear(2);
   EXPECT_THAT(Ask(), ElementsAre("n1", "n2")) << "n5 does not count";
   Hear(2, 2);
-  EXPECT_EQ(pgs.Describe(pgs[0], /*writing=*/false, HasAnswered),
-            "PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
+  EXPECT_EQ(pgs.Describe(/*writing=*/false, HasAnswered, Any),
+            ": PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
 }
 
 TEST_F(Asked, TheNewestMembershipIsRememberedAlsoOfAPgThatIsNotListed) {
