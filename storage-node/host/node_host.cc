@@ -16,6 +16,7 @@ absl::StatusOr<std::unique_ptr<NodeHost>> NodeHost::Start(const NodeHostOptions&
   ValueOptions values;
   values.reserve_bytes = options.reserve_bytes;
   values.nodes_on_disk = options.nodes_on_disk;
+  values.direct_writes = options.store.direct_log;
   // When the nodes refuse log, each must still have space to copy one file.
   if (options.reserve_bytes > 0) {
     values.file_bytes = std::clamp<uint64_t>(options.reserve_bytes / 8 / options.nodes_on_disk,

@@ -17,30 +17,6 @@ rocksdb::IOStatus SyncDirectory(StoreFiles& files, const std::string& path) {
   return status.ok() ? directory->Fsync(rocksdb::IOOptions(), nullptr) : status;
 }
 
-// Small values share a system call, and large ones are not copied.
-rocksdb::IOStatus WriteAndSync(rocksdb::FSWritableFile& file,
-                               std::span<const std::string_view> values, size_t padding) {
-  constexpr size_t kUncopiedBytes = size_t{32} << 10;
-  constexpr size_t kBufferBytes = size_t{256} << 10;
-  rocksdb::IOStatus status;
-  const auto write = [&](std::string_view bytes) {
-    if (!status.ok() || bytes.empty()) return;
-    status = file.Append({bytes.data(), bytes.size()}, rocksdb::IOOptions(), nullptr);
-  };
-  std::string buffer;
-  for (const std::string_view value : values) {
-    if (value.size() < kUncopiedBytes && buffer.size() < kBufferBytes) {
-      buffer.append(value);
-      continue;
-    }
-    write(buffer);
-    buffer.clear();
-    write(value);
-  }
-  write(buffer.append(padding, '\0'));
-  return status.ok() ? file.Sync(rocksdb::IOOptions(), nullptr) : status;
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<ValueExtent>> ValueAppender::Append(
@@ -55,14 +31,18 @@ absl::StatusOr<std::vector<ValueExtent>> ValueAppender::Append(
     extents.push_back({open.id.number, end, value.size(), Checksum(value)});
     end += value.size();
   }
-  const size_t padding = (kValueBlockBytes - end % kValueBlockBytes) % kValueBlockBytes;
-  rocksdb::IOStatus status = open.file == nullptr ? Create(open) : rocksdb::IOStatus::OK();
-  if (status.ok()) status = WriteAndSync(*open.file, values, padding);
+  rocksdb::IOStatus status = WriteAndSync(open, values);
+  if (!status.ok() && open.bytes == 0 && is_direct_ &&
+      RefusesDirectWrites(files_.file_system().last_error())) {
+    StopDirectWrites();
+    open.file.reset();
+    status = WriteAndSync(open, values);
+  }
   if (!status.ok()) {
     Abandon(std::move(open));
     return WriteError(status, files_.file_system(), "append to a value file");
   }
-  open.bytes = end + padding;
+  open.bytes = BlockEnd(end);
   files_.SetSize(open.id, open.bytes);
   PutMeta length{ValueFileKey(open.id), {}};
   AppendLe(length.value, open.bytes);
@@ -91,12 +71,47 @@ rocksdb::IOStatus ValueAppender::Create(OpenFile& open) {
   StoreFiles& system = files_.file_system();
   const std::string& directory = files_.reader().directory();
   rocksdb::IOStatus status = system.CreateDirIfMissing(directory, rocksdb::IOOptions(), nullptr);
-  if (status.ok()) {
-    status = system.NewWritableFile(files_.reader().PathOf(open.id), rocksdb::FileOptions(),
-                                    &open.file, nullptr);
+  rocksdb::FileOptions options;
+  options.use_direct_writes = is_direct_;
+  if (status.ok())
+    status = system.NewWritableFile(files_.reader().PathOf(open.id), options, &open.file, nullptr);
+  if (status.ok() && is_direct_ && open.file->GetRequiredBufferAlignment() > kBlockBytes) {
+    StopDirectWrites();
+    return Create(open);
   }
   if (status.ok()) status = SyncDirectory(system, directory);
   return status.ok() ? SyncDirectory(system, directory + "/..") : status;
+}
+
+rocksdb::IOStatus ValueAppender::WriteAndSync(OpenFile& open,
+                                              std::span<const std::string_view> values) {
+  static_assert(kValueBlockBytes == kBlockBytes);
+  constexpr size_t kBufferBytes = size_t{1} << 20;
+  rocksdb::IOStatus status = open.file == nullptr ? Create(open) : rocksdb::IOStatus::OK();
+  buffer_.Reserve(kBufferBytes, 0);
+  size_t used = 0;
+  const auto write = [&] {
+    const size_t bytes = BlockEnd(used);
+    std::fill(buffer_.data() + std::exchange(used, 0), buffer_.data() + bytes, '\0');
+    if (!status.ok() || bytes == 0) return;
+    status = open.file->Append({buffer_.data(), bytes}, rocksdb::IOOptions(), nullptr);
+  };
+  for (std::string_view value : values) {
+    while (!value.empty()) {
+      const size_t copied = value.copy(buffer_.data() + used, kBufferBytes - used);
+      value.remove_prefix(copied);
+      used += copied;
+      if (used == kBufferBytes) write();
+    }
+  }
+  write();
+  return status.ok() ? open.file->Sync(rocksdb::IOOptions(), nullptr) : status;
+}
+
+void ValueAppender::StopDirectWrites() {
+  is_direct_ = false;
+  files_.options().warn(
+      "the file system refuses direct writes; value files use the kernel's cache");
 }
 
 void ValueAppender::KeepOpen(OpenFile open) {

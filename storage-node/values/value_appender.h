@@ -1,4 +1,7 @@
 // Appends to one open value file per timeline. Not thread-safe.
+//
+// It writes past the kernel's cache where the file system allows that. The writer has these pages and
+// does not ask for them, and the coalescer takes them from the hot log.
 #pragma once
 
 #include <map>
@@ -7,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "storage-node/store/wal/wal_buffer.h"
 #include "storage-node/values/value_files.h"
 
 namespace hexad::storage_node {
@@ -33,11 +37,15 @@ class ValueAppender {
 
   OpenFile TakeFile(const ValueOwner& owner);
   rocksdb::IOStatus Create(OpenFile& open);
+  rocksdb::IOStatus WriteAndSync(OpenFile& open, std::span<const std::string_view> values);
+  void StopDirectWrites();
   void KeepOpen(OpenFile open);
   void Abandon(OpenFile open);
 
   ValueFiles& files_;
   std::map<ValueOwner, OpenFile> open_;
+  WalBuffer buffer_;
+  bool is_direct_ = files_.options().direct_writes;  // for new files, until they are refused
 };
 
 }  // namespace hexad::storage_node

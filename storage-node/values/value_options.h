@@ -15,6 +15,7 @@ struct ValueOptions {
   // Cleaning stays above this much free space if it can (docs/guides/troubleshooting.md), and uses only its share.
   uint64_t reserve_bytes = 0;
   uint64_t nodes_on_disk = 1;
+  bool direct_writes = true;  // where the file system allows them
   // Receives problems that fail no call. Called from any thread.
   std::function<void(const std::string&)> warn = [](const std::string&) {};
 };

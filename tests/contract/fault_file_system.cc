@@ -31,6 +31,8 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
 
   IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
     const Fault fault = faults_.Strike(name_, /*sync=*/false);
+    if (fault == Fault::kNoDirectWrite && use_direct_io())
+      return Failed("While appending to file", name_, EINVAL);
     if (fault == Fault::kAppendFails) {
       return Failed("While appending to file", name_, faults_.error());
     }
@@ -41,7 +43,8 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     }
     const bool compaction = GetIOPriority() == rocksdb::Env::IO_LOW;
     if (fault == Fault::kAppendNoSpace || (fault == Fault::kCompactionNoSpace && compaction)) {
-      const Slice half(data.data(), data.size() / 2);
+      const size_t block = use_direct_io() ? GetRequiredBufferAlignment() : 1;
+      const Slice half(data.data(), data.size() / block / 2 * block);
       FSWritableFileOwnerWrapper::Append(half, options, debug).PermitUncheckedError();
       return NoSpace("While appending to file", name_);
     }
@@ -143,7 +146,10 @@ IOStatus FaultFileSystem::NewWritableFile(const std::string& file,
                                           std::unique_ptr<FSWritableFile>* result,
                                           IODebugContext* debug) {
   IOStatus status = MayOpen(file, options);
-  if (status.ok()) status = FileSystemWrapper::NewWritableFile(file, options, result, debug);
+  // A power cut cannot take a direct write out of a test's disk, which has no cache of its own.
+  rocksdb::FileOptions opened = options;
+  if (fault_ == Fault::kSyncLies && file.ends_with(".val")) opened.use_direct_writes = false;
+  if (status.ok()) status = FileSystemWrapper::NewWritableFile(file, opened, result, debug);
   if (status.ok()) *result = std::make_unique<FaultFile>(*this, file, std::move(*result));
   return status;
 }

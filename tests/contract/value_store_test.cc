@@ -482,6 +482,18 @@ TEST_F(ValueStoreTest, WithoutDescriptorsValuesStayInline) {
   EXPECT_EQ(FileBytes(), 0U);
 }
 
+TEST_F(ValueStoreTest, AFileSystemWithoutDirectWritesStillGetsValueFiles) {
+  for (const Fault refusal : {Fault::kNoDirectOpen, Fault::kNoDirectWrite}) {
+    Reset();
+    faults_->Arm(refusal, ".val");
+    AppendLog();
+    EXPECT_GT(faults_->strikes(), 0);
+    EXPECT_EQ(Log(), "++++");
+    EXPECT_EQ(Files().size(), kPages / kPerBoxcar);
+    EXPECT_EQ(Verify(), absl::OkStatus());
+  }
+}
+
 TEST_F(ValueStoreTest, TheDiskMayFillAtEachStepOfAnAppendAndACleaning) {
   for (int steps = 0;; ++steps) {
     SCOPED_TRACE(steps);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -16,6 +17,11 @@ inline constexpr size_t kBlockBytes = 4096;
 
 constexpr uint64_t BlockBegin(uint64_t at) { return at / kBlockBytes * kBlockBytes; }
 constexpr uint64_t BlockEnd(uint64_t at) { return BlockBegin(at + kBlockBytes - 1); }
+
+// After this errno of a direct open or write, no later one will succeed.
+constexpr bool RefusesDirectWrites(int error) {
+  return error == EINVAL || error == EOPNOTSUPP || error == ENOSYS;
+}
 
 class WalBuffer {
  public:

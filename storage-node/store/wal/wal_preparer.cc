@@ -28,10 +28,6 @@ bool CopiesOnWrite(const std::string& directory) {
          type == kZfs || type == kBcachefs;
 }
 
-bool IsRefusedForGood(int error) {
-  return error == EINVAL || error == EOPNOTSUPP || error == ENOSYS;
-}
-
 }  // namespace
 
 WalPreparer::WalPreparer(std::shared_ptr<rocksdb::FileSystem> files, WalPreparation preparation)
@@ -126,7 +122,7 @@ WalPreparer::State WalPreparer::Open(File& file) const {
 
 WalPreparer::State WalPreparer::Failed(const char* what) const {
   const int error = errno;
-  if (!IsRefusedForGood(error)) return State::kRests;
+  if (!RefusesDirectWrites(error)) return State::kRests;
   preparation_.tell(absl::StrCat(what, " fails with: ", std::strerror(error)));
   return State::kNever;
 }
