@@ -153,7 +153,7 @@ void AddSlow(CLI::App& app, Session& session) {
   verb->add_option("--disk", flags->disk,
                    "Delay added to each fsync, such as 50ms; 0ms removes it");
   verb->add_option("--net", flags->net,
-                   "Delay added to all traffic to and from the target, such as 20ms");
+                   "Delay added to all traffic to and from the target, each way, such as 20ms");
   verb->add_option("--jitter", flags->jitter,
                    "A further delay of that traffic, at random up to this");
   verb->add_option("--bandwidth", flags->bandwidth,

@@ -100,7 +100,8 @@ void PrintOfferedLoad(const SweepResult& result, bool colour, std::ostream& out)
 
 void PrintLatency(const SweepResult& result, bool colour, std::ostream& out) {
   out << "\nBy round trip between zones, W = " << kWriteQuorum
-      << "; the neighbour is a bulk load on another volume\n";
+      << "; the neighbour is a bulk load on another volume.\n"
+         "A lone commit starts when the last has ended. The ratio is to one without a neighbour.\n";
   Table table({{"NEIGHBOUR"},
                {"ROUND TRIP", Align::kRight},
                {"PLANNED/S", Align::kRight},

@@ -11,7 +11,7 @@ function showLatency() {
       const note = noisy ? `beside a bulk load of ${Math.min(...bulk)} to ${Math.max(...bulk)} MB/s` : 'without a neighbour';
       addPlot(addFigure('latency', `Commit ${field}`, note), {
         x: linearAxis(points.map(point => point.round_trip_us), duration, true),
-        y: linearAxis(points.map(point => point[`${field}_us`]), duration),
+        y: logAxis(sweep.latency.map(point => point[`${field}_us`]), duration),
         xTitle: 'round trip between zones',
         height: 220,
         series: rates.map((rate, i) => ({
