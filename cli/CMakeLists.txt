@@ -4,7 +4,7 @@ hexad_library(hexad_cli
                           replicas backup mirror status syntax faults chaos servers branches dynamodb guards
               SOURCES sqlite/file_server.cc sqlite/read_lease.cc
               LINK hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11 PkgConfig::libpq
-                   PkgConfig::mariadb civetweb::civetweb absl::str_format ZLIB::ZLIB
+                   PkgConfig::mariadb civetweb::civetweb absl::str_format SQLite::SQLite3 ZLIB::ZLIB
               OWN_NAMES Round)
 
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/export_files.h"
 #include "cli/dynamodb/line_reader.h"
+#include "cli/dynamodb/line_sorter.h"
 #include "cli/dynamodb/tables_client.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
@@ -75,44 +77,57 @@ std::string SchemaOf(const nlohmann::json& definition) {
   return schema.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-absl::Status CheckExportLine(dynamodb::Json line) {
-  if (line["Item"]) return dynamodb::ParseItem(line["Item"]).status();
-  return absl::InvalidArgumentError(line["Keys"] ? "incremental exports are not supported"
-                                                 : R"(each line must be {"Item": {...}})");
+// REQUIRES: the server has accepted the request.
+dynamodb::KeySchema KeySchemaOf(const nlohmann::json& request) {
+  dynamodb::KeySchema schema;
+  for (const nlohmann::json& key : request.at("KeySchema")) {
+    for (const nlohmann::json& attribute : request.at("AttributeDefinitions")) {
+      if (attribute.at("AttributeName") != key.at("AttributeName")) continue;
+      const auto type = dynamodb::ParseType(attribute.at("AttributeType").get<std::string>());
+      schema.push_back({key.at("AttributeName").get<std::string>(),
+                        type.value_or(dynamodb::Type::kString), key.at("KeyType") == "RANGE"});
+    }
+  }
+  return schema;
 }
 
-// The table's count of items says where the export continues.
+// Empty if the item's key is invalid. It is then sent first, and the server says what is wrong.
+absl::StatusOr<std::string> TreeKeyOfLine(const dynamodb::KeySchema& schema,
+                                          const std::string& text) {
+  std::string key;
+  RETURN_IF_ERROR(dynamodb::Json::Parse(text, [&](dynamodb::Json line) -> absl::Status {
+    if (!line["Item"]) {
+      return absl::InvalidArgumentError(line["Keys"] ? "incremental exports are not supported"
+                                                     : R"(each line must be {"Item": {...}})");
+    }
+    ASSIGN_OR_RETURN(const dynamodb::Item item, dynamodb::ParseItem(line["Item"]));
+    key = dynamodb::TreeKey(schema, item).value_or(std::nullopt).value_or("");
+    return absl::OkStatus();
+  }));
+  return key;
+}
+
+// It sends the items in the order of the table's tree, so that each page is filled and written once.
+// In the export's order, every item would change another page. The table's count of items says where
+// an interrupted import continues.
 class Importer {
  public:
-  Importer(const Session& session, dynamodb::ApiClient& api, std::string table)
-      : session_(session), api_(api), table_(std::move(table)) {}
+  Importer(const Session& session, dynamodb::ApiClient& api, std::string table, LineSorter sorter)
+      : session_(session), api_(api), table_(std::move(table)), sorter_(std::move(sorter)) {}
 
   absl::StatusOr<uint64_t> Run(const Export& source, nlohmann::json request) {
-    source_ = absl::BytesToHexString(dynamodb::KeyHash(source.fingerprint + SchemaOf(request)));
+    source_ = absl::BytesToHexString(
+        dynamodb::KeyHash(absl::StrCat("by key/", source.fingerprint, SchemaOf(request))));
     request["Source"] = source_;
     RETURN_IF_ERROR(Begin(request));
-    Progress progress("importing", "items", session_.progress);
-    const uint64_t resumed_at = stored_;
-    uint64_t bytes_done = 0;
-    for (const ExportFile& file : source.files) {
-      RETURN_IF_ERROR(ImportFile(file, [&](uint64_t bytes) {
-        progress.SetShare(bytes_done + bytes, source.bytes,
-                          stored_ - std::min(resumed_at, stored_));
-      }));
-      bytes_done += file.bytes;
-    }
-    while (!pending_.empty()) RETURN_IF_ERROR(Send());
-    RETURN_IF_ERROR(Send());  // without items, which completes the table
-    if (stored_ == read_) return stored_;
+    schema_ = KeySchemaOf(request);
+    RETURN_IF_ERROR(ReadFiles(source));
+    RETURN_IF_ERROR(SendAll());
+    if (stored_ == taken_) return stored_;
     return Unfinished(absl::AbortedError("the table has more items than the export"));
   }
 
  private:
-  struct PendingItem {
-    std::string line;
-    std::string place;
-  };
-
   absl::Status Begin(const nlohmann::json& request) {
     const auto begun = CallTables(api_, "HexadBeginImport", request);
     if (dynamodb::ErrorType(begun.status()) == dynamodb::kInUseError) {
@@ -127,7 +142,19 @@ class Importer {
     return absl::OkStatus();
   }
 
-  absl::Status ImportFile(const ExportFile& file, absl::FunctionRef<void(uint64_t bytes)> report) {
+  absl::Status ReadFiles(const Export& source) {
+    Progress progress("reading", "items", session_.progress);
+    uint64_t bytes_done = 0;
+    for (const ExportFile& file : source.files) {
+      RETURN_IF_ERROR(ReadFile(file, [&](uint64_t bytes) {
+        progress.SetShare(bytes_done + bytes, source.bytes, read_);
+      }));
+      bytes_done += file.bytes;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadFile(const ExportFile& file, absl::FunctionRef<void(uint64_t bytes)> report) {
     const uint64_t before = read_;
     LineReader lines(file.path);
     for (;;) {
@@ -139,7 +166,10 @@ class Importer {
             absl::UnavailableError(absl::StrCat(file.path, ": ", line.status().message())));
       if (line->empty()) break;
       if (++read_ % kItemsPerRequest == 0) report(lines.bytes_read());
-      if (read_ > stored_) RETURN_IF_ERROR(Add({*std::move(line), lines.place()}));
+      const absl::StatusOr<std::string> key = TreeKeyOfLine(schema_, *line);
+      if (!key.ok()) return Abandon(lines.place(), key.status());
+      const absl::Status added = sorter_.Add(*key, {*std::move(line), lines.place()});
+      if (!added.ok()) return Unfinished(added);
     }
     if (!file.items.has_value() || *file.items == read_ - before) return absl::OkStatus();
     return Abandon(lines.place(), absl::DataLossError(absl::StrCat(
@@ -147,29 +177,38 @@ class Importer {
                                       ", but the manifest says ", *file.items)));
   }
 
-  absl::Status Add(PendingItem item) {
-    if (const absl::Status valid = dynamodb::Json::Parse(item.line, CheckExportLine); !valid.ok())
-      return Abandon(item.place, valid);
-    pending_bytes_ += item.line.size();
-    pending_.push_back(std::move(item));
-    while (pending_.size() >= kItemsPerRequest || pending_bytes_ >= kBytesPerRequest)
-      RETURN_IF_ERROR(Send());
-    return absl::OkStatus();
+  absl::Status SendAll() {
+    Progress progress("importing", "items", session_.progress);
+    const uint64_t resumed_at = stored_;
+    for (;;) {
+      auto line = sorter_.Next();
+      if (!line.ok()) return Unfinished(line.status());
+      if (!line->has_value()) break;
+      if (++taken_ <= stored_) continue;
+      pending_bytes_ += (*line)->text.size();
+      pending_.push_back(**std::move(line));
+      while (pending_.size() >= kItemsPerRequest || pending_bytes_ >= kBytesPerRequest) {
+        RETURN_IF_ERROR(Send());
+        progress.SetShare(stored_, read_, stored_ - std::min(resumed_at, stored_));
+      }
+    }
+    while (!pending_.empty()) RETURN_IF_ERROR(Send());
+    return Send();  // without items, which completes the table
   }
 
   absl::Status Send() {
-    const uint64_t offset = read_ - pending_.size();
+    const uint64_t offset = taken_ - pending_.size();
     dynamodb::JsonWriter body;
     body.Text("TableName", table_).Text("Source", source_).Number("Offset", offset).Array("Items");
-    for (const PendingItem& item : pending_) body.Raw({}, item.line);
+    for (const PlacedLine& line : pending_) body.Raw({}, line.text);
     const auto response = CallPatiently(api_, "HexadImportItems", body.Finish());
     if (dynamodb::ErrorType(response.status()) == dynamodb::kValidationError && !pending_.empty())
       return Abandon(pending_.front().place, response.status());
     if (!response.ok()) return Unfinished(response.status());
     stored_ = response->value("ItemCount", uint64_t{0});
     if (stored_ < offset) return Unfinished(absl::AbortedError("the volume went back"));
-    for (; !pending_.empty() && read_ - pending_.size() < stored_; pending_.pop_front())
-      pending_bytes_ -= pending_.front().line.size();
+    for (; !pending_.empty() && taken_ - pending_.size() < stored_; pending_.pop_front())
+      pending_bytes_ -= pending_.front().text.size();
     return absl::OkStatus();
   }
 
@@ -200,10 +239,13 @@ class Importer {
   const Session& session_;
   dynamodb::ApiClient& api_;
   const std::string table_;
+  LineSorter sorter_;
   std::string source_;
-  uint64_t read_ = 0;
+  dynamodb::KeySchema schema_;
+  uint64_t read_ = 0;   // from the files
+  uint64_t taken_ = 0;  // from the sorter
   uint64_t stored_ = 0;
-  std::deque<PendingItem> pending_;  // the last ones that were read
+  std::deque<PlacedLine> pending_;  // the last ones that were taken
   size_t pending_bytes_ = 0;
 };
 
@@ -215,8 +257,9 @@ absl::Status RunImport(const Session& session, const std::string& volume,
   ASSIGN_OR_RETURN(const Export source, FindExport(options.path));
   ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(dynamodb::ApiClient api, ConnectToTables(launcher.dir(), volume));
+  ASSIGN_OR_RETURN(LineSorter sorter, LineSorter::Create());
   ASSIGN_OR_RETURN(const uint64_t items,
-                   Importer(session, api, options.table)
+                   Importer(session, api, options.table, std::move(sorter))
                        .Run(source, CreateRequestOf(std::move(definition), options.table)));
   if (session.json)
     session.Print({{"volume", volume},

@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from clients import run_load, sdk, table
-from harness import FAILED, REFUSED, USAGE, main
+from harness import FAILED, REFUSED, USAGE, main, wait_for
 from harness.case import now
 from harness.metrics import scrape
 from notation import INVALID, NOT_FOUND, TablesTest, column, definitions, index, item, puts
@@ -84,7 +84,7 @@ class Tools(TablesTest):
                                       "c.json.gz": gzip.compress(b"")},
                             {"a.json.gz": 30_000, "b.json.gz": 2, "c.json.gz": 0})
         first = self.start_child(self.command(*words), stdout=subprocess.DEVNULL)
-        self.wait_for("some items", lambda: self.send("DescribeTable")[1].get("Table", {}).get("ItemCount"))
+        wait_for("some items", lambda: self.send("DescribeTable")[1].get("Table", {}).get("ItemCount"), 0.001)
         first.send_signal(signal.SIGKILL)
         self.expect(NOT_FOUND, "Scan")
         definition = self.scratch / "indexed.json"
