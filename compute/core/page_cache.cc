@@ -151,6 +151,11 @@ void PageCache::Uncache(PageNo page) {
   if (at != frame_of_.end() && MayLeave(frames_[at->second])) Evict(at->second);
 }
 
+void PageCache::Discard(PageNo page) {
+  const auto at = frame_of_.find(page);
+  if (at != frame_of_.end() && MayLeave(frames_[at->second])) Free(at->second);
+}
+
 void PageCache::VdlMoved(Lsn vdl) {
   INVARIANT(vdl >= vdl_);
   vdl_ = vdl;

@@ -83,6 +83,8 @@ class PageCache {
   void Unpin(PageNo page);
   // The page leaves now, if it is cached and may leave.
   void Uncache(PageNo page);
+  // The same, and it does not go to the cache file.
+  void Discard(PageNo page);
 
   void VdlMoved(Lsn vdl);
   // No read from storage at or below `read_at` is under way any more: older truncates are

@@ -159,8 +159,10 @@ absl::Status BlockingVolume::ChangeManifest(
     });
     if (outcome.has_value()) return *outcome;
     if (!changed->WaitUntil(*deadline)) {
+      std::string where = "a volume";
+      Look([&](const PagedVolume& volume) { where = volume.core().Where(); });
       return MakeUserError(UserError::kRetry,
-                           absl::StrCat(Where(), ": no write quorum stored the ", what));
+                           absl::StrCat(where, ": no write quorum stored the ", what));
     }
   }
 }
@@ -344,6 +346,14 @@ bool BlockingVolume::FinishDirectRead(const DirectRead& read, std::span<char> bu
   return true;
 }
 
+void BlockingVolume::Discard(const std::vector<PageNo>& pages) {
+  Visit([&](PagedVolume& volume, Instant, PagedVolume::Effects&) {
+    PageCache* cache = volume.pages().cache();
+    if (cache == nullptr) return;
+    for (const PageNo page : pages) cache->Discard(page);
+  });
+}
+
 void BlockingVolume::Uncache(const std::vector<PageNo>& pages) {
   Visit([&](PagedVolume& volume, Instant, PagedVolume::Effects&) {
     PageCache* cache = volume.pages().cache();
@@ -361,12 +371,6 @@ bool BlockingVolume::IsCached(PageNo page) const {
 // ---- how it is ----------------------------------------------------------------------------------
 
 // For messages.
-std::string BlockingVolume::Where() const {
-  std::string where = "a volume";
-  Look([&](const PagedVolume& volume) { where = volume.core().Where(); });
-  return where;
-}
-
 Lsn BlockingVolume::vdl() const {
   Lsn vdl;
   Look([&](const PagedVolume& volume) { vdl = volume.core().vdl(); });

@@ -42,6 +42,7 @@ class BlockingVolume : public Volume,
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
   FinishRead StartDirectRead(const DirectRequest& request, Lsn read_point) override;
   void ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) override;
+  void Discard(const std::vector<PageNo>& pages) override;
   void Uncache(const std::vector<PageNo>& pages) override;
   bool IsCached(PageNo page) const override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
@@ -84,7 +85,6 @@ class BlockingVolume : public Volume,
                               absl::FunctionRef<bool(const quorum::Manifest&)> is_done);
   void RefreshSnapshot();
   void AwaitHold();
-  std::string Where() const;
 
   const std::shared_ptr<BlockingPort> port_;
 };

@@ -94,7 +94,7 @@ void FileSystem::Format(Operation& operation, FileTime now) {
   operation.inodes.Store(kRoot, root);
 }
 
-std::vector<PageNo> FileSystem::Trim() { return store_.Trim(); }
+Trimmed FileSystem::Trim() { return store_.Trim(); }
 
 std::vector<WantedPage> FileSystem::TakeWanted() { return store_.TakeWanted(); }
 

@@ -51,8 +51,8 @@ class FileSystem {
   void Give(const WantedPage& wanted, std::string image);
   // Drops pages beyond the cache's bound. To be called when a request has its answer: nothing else
   // drops any, so that several operations that are called again together find all their pages in the
-  // end. Returns the pages that it has dropped for Reading::kOnce.
-  std::vector<PageNo> Trim();
+  // end. Returns the pages that it has dropped for Reading::kOnce and for Discard.
+  Trimmed Trim();
 
   Answer<Attributes> Find(Ino folder, std::string_view name);
   Answer<Attributes> Describe(Ino file);
@@ -80,6 +80,8 @@ class FileSystem {
   };
   Answer<StartedRead> StartRead(const ReadRequest& request);
   Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
+  // A hint that nobody will read or change the pages of this range. It needs no pages.
+  void Discard(Ino file, uint64_t offset, size_t size);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);
   // The bytes become zeros, and whole pages of them are given back. The size stays.

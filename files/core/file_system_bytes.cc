@@ -139,6 +139,14 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   return {};
 }
 
+void FileSystem::Discard(Ino file, uint64_t offset, size_t size) {
+  Operation lookup = Begin(Purpose::kRead);
+  lookup.transaction.FetchNothing();
+  Inode inode = LoadFile(lookup, file);
+  for (const PageNo page : FileBytes(lookup.tree, allocator_, file, inode).Locate(offset, size))
+    store_.Discard(page);
+}
+
 Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
   Inode inode = LoadFile(operation, file);

@@ -61,6 +61,7 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new) {
     frame.is_new = true;
   }
   frame.is_kept = true;
+  frame.is_discarded = false;
   frame.now = std::move(image);
   changed_bytes_ += WeightOf(frame);
 }
@@ -69,12 +70,33 @@ void PageStore::Keep(PageNo page) {
   if (const auto found = frames_.find(page); found != frames_.end()) found->second.is_kept = true;
 }
 
+void PageStore::Discard(PageNo page) {
+  const auto found = frames_.find(page);
+  if (found == frames_.end() || std::exchange(found->second.is_discarded, true)) return;
+  if (found->second.clean != nullptr) discarded_.push_back(page);
+}
+
+std::vector<PageNo> PageStore::DropDiscarded() {
+  constexpr size_t kBatchPages = 32;
+  std::vector<PageNo> dropped;
+  if (discarded_.size() < kBatchPages) return dropped;
+  for (const PageNo page : std::exchange(discarded_, {})) {
+    if (const auto found = frames_.find(page); found != frames_.end()) {
+      if (!found->second.is_discarded || found->second.clean == nullptr) continue;
+      found->second.clean->erase(found->second.place);
+      frames_.erase(found);
+    }
+    dropped.push_back(page);
+  }
+  return dropped;
+}
+
 size_t PageStore::clean_bytes() const {
   return (clean_nodes_.size() + clean_others_.size()) * page_size_;
 }
 
-std::vector<PageNo> PageStore::Trim() {
-  std::vector<PageNo> dropped;
+Trimmed PageStore::Trim() {
+  Trimmed dropped{{}, DropDiscarded()};
   for (const PageNo page : std::exchange(spent_, {})) {
     const auto found = frames_.find(page);
     if (found != frames_.end()) {
@@ -83,7 +105,7 @@ std::vector<PageNo> PageStore::Trim() {
       found->second.clean->erase(found->second.place);
       frames_.erase(found);
     }
-    dropped.push_back(page);
+    dropped.spent.push_back(page);
   }
   while (clean_bytes() > cache_bytes_) {
     const bool has_many_others = clean_others_.size() * page_size_ > cache_bytes_ / 4;
@@ -170,6 +192,7 @@ void PageStore::ChangesTaken() {
       frames_.erase(found);  // most of these were given back, and nobody reads them again
     } else {
       MakeClean(page, frame);
+      if (frame.is_discarded) discarded_.push_back(page);
     }
   }
 }

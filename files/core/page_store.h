@@ -27,6 +27,12 @@ struct PageImage {
   bool is_node = false;  // a page of the tree whose structure was checked
 };
 
+// Pages that are no longer here, and that the volume need not keep in memory either.
+struct Trimmed {
+  std::vector<PageNo> spent;
+  std::vector<PageNo> discarded;  // nor in its cache file; they come in batches
+};
+
 // Not thread-safe.
 class PageStore {
  public:
@@ -43,12 +49,13 @@ class PageStore {
   // REQUIRES: it is here or new.
   void Put(PageNo page, PageImage image, bool is_new);
   // Drops what is too much. Between two calls nothing is dropped.
-  // Returns the spent pages that are not here afterwards.
-  std::vector<PageNo> Trim();
+  Trimmed Trim();
   // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.
   void Spend(PageNo page) { spent_.push_back(page); }
   // The reader may change this page later.
   void Keep(PageNo page);
+  // Nobody is likely to read or change the page again. Trim drops it once it is clean.
+  void Discard(PageNo page);
 
   std::vector<WantedPage> TakeWanted();
   PageNo last_wanted() const { return last_wanted_; }
@@ -67,6 +74,7 @@ class PageStore {
     std::shared_ptr<const std::string> before;  // the window began with it; nullptr: not changed
     bool is_new = false;                        // in this window
     bool is_kept = false;                       // Spend does not drop it
+    bool is_discarded = false;                  // since its last change
     uint64_t taken_by = 0;                      // the number of the last MTR that has it
     Places* clean = nullptr;                    // the list that it stands in
     Places::iterator place;
@@ -75,6 +83,7 @@ class PageStore {
   size_t WeightOf(const Frame& frame) const;
   void MakeClean(PageNo page, Frame& frame);
   void DropLast(Places& places);
+  std::vector<PageNo> DropDiscarded();
 
   uint32_t page_size_;
   size_t cache_bytes_;
@@ -90,6 +99,7 @@ class PageStore {
   uint64_t mtrs_ordered_ = 0;
 
   std::vector<PageNo> spent_;
+  std::vector<PageNo> discarded_;  // each was clean when it was added
 
   std::map<PageNo, uint64_t> asked_;  // with their tickets
   std::set<PageNo> untold_;           // of those

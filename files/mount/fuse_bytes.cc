@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "files/mount/caller_threads.h"
+#include "files/mount/wal_pages.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -66,8 +67,10 @@ struct WriteAttempt {
   }
   // The value says whether the reply must wait until the write is durable.
   Answer<bool> operator()(MountState& state) const {
-    return {state.files.Write(part.file, part.offset, bytes, now).error,
-            write_through->CoversWrite(state.lookups.NameOf(part.file), part)};
+    const std::string_view name = state.lookups.NameOf(part.file);
+    const int error = state.files.Write(part.file, part.offset, bytes, now).error;
+    if (error == 0) DiscardFinishedWal(state.files, name, part);
+    return {error, write_through->CoversWrite(name, part)};
   }
 };
 

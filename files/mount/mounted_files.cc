@@ -73,8 +73,7 @@ void MountedFiles::Fetch(std::vector<WantedPage> wanted, bool replaces_pages) {
   pages.reserve(wanted.size());
   for (const WantedPage& page : wanted) pages.push_back(page.page);
   auto done = [this, wanted = std::move(wanted)](auto read) { Fetched(wanted, std::move(read)); };
-  auto* direct = replaces_pages ? dynamic_cast<DirectReads*>(volume_.get()) : nullptr;
-  if (direct != nullptr) return direct->ReadToReplace(pages, std::move(done));
+  if (replaces_pages && direct_ != nullptr) return direct_->ReadToReplace(pages, std::move(done));
   volume_->ReadPages(pages, options_.read_point, std::move(done));
 }
 

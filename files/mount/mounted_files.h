@@ -228,12 +228,13 @@ class MountedFiles {
       if (order) OrderNext();
       return Fetch(std::move(wanted), replaces_pages);
     }
-    const std::vector<PageNo> spent = state_.files.Trim();
+    const auto [spent, discarded] = state_.files.Trim();
     if (changes) order = Depart(Now()) || order;
     if (order) order = !LeaveToTick();
     lock.Release();
     if (order) OrderNext();  // first: somebody may wait for it, and a reply may take its time
     if (!spent.empty()) volume_->Uncache(spent);
+    if (!discarded.empty() && direct_ != nullptr) direct_->Discard(discarded);
     reply(std::move(answer));
   }
 
@@ -273,6 +274,7 @@ class MountedFiles {
   void End(const absl::Status& why);  // OK: `end` is not called
 
   const std::shared_ptr<Volume> volume_;
+  DirectReads* const direct_ = dynamic_cast<DirectReads*>(volume_.get());
   const MountOptions options_;
   const std::function<void(const absl::Status&)> end_;
 

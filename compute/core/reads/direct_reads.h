@@ -47,6 +47,8 @@ class DirectReads {
   virtual void ReadToReplace(
       const std::vector<PageNo>& pages,
       std::function<void(std::vector<absl::StatusOr<PageSnapshot>>)> done) = 0;
+  // A hint that nobody will read these durable pages: they leave memory, and not for the cache file.
+  virtual void Discard(const std::vector<PageNo>& pages) = 0;
 };
 
 }  // namespace hexad::compute

@@ -8,6 +8,8 @@
 #include <map>
 #include <string>
 
+#include "compute/cache/core/cache_index.h"
+
 namespace hexad::compute {
 namespace {
 
@@ -60,6 +62,20 @@ TEST(PageCache, UncacheSparesPagesThatArePinnedOrNotDurable) {
   cache.CheckInvariants();
   EXPECT_EQ(cache.pages(), 2u);
   EXPECT_FALSE(cache.Contains(PageNo(3)));
+}
+
+TEST(PageCache, ADiscardedPageDoesNotGoToTheFile) {
+  CacheIndex file({});
+  PageCache cache(kPageSize, 8 * kPageSize, Lsn(10), &file);
+  for (const uint32_t page : {1, 2, 3}) cache.Insert(PageNo(page), {Lsn(5), Zeros()}, Lsn(10));
+  Write(cache, PageNo(1), Lsn(11));
+  for (const uint32_t page : {1, 2, 4}) cache.Discard(PageNo(page));
+  cache.Uncache(PageNo(3));
+  cache.CheckInvariants();
+  EXPECT_TRUE(cache.Contains(PageNo(1))) << "it is not durable";
+  EXPECT_EQ(cache.pages(), 1U);
+  EXPECT_EQ(file.FindPending(PageNo(2)), nullptr);
+  EXPECT_NE(file.FindPending(PageNo(3)), nullptr);
 }
 
 TEST(PageCache, AClearedPageTakesNoRoomAndComesInAsZeros) {

@@ -30,6 +30,7 @@ class FussyVolume : public unit::MemoryVolume, public Gapless, public DirectRead
   bool caches_all = false;
   uint64_t end = uint64_t{1} << 32;  // of its PGs
   size_t uncached = 0;               // pages
+  size_t discarded = 0;              // pages
   size_t cleared = 0;                // pages
   mutable size_t looked_up = 0;      // pages
   size_t read_to_replace = 0;        // pages
@@ -40,6 +41,7 @@ class FussyVolume : public unit::MemoryVolume, public Gapless, public DirectRead
     return caches_all || MemoryVolume::IsCached(page);
   }
   void Uncache(const std::vector<PageNo>& pages) override { uncached += pages.size(); }
+  void Discard(const std::vector<PageNo>& pages) override { discarded += pages.size(); }
   void FenceAtAGap() override { fences_at_a_gap = true; }
   void CommitAsync(Mtr mtr, OrderedCallback ordered) override {
     ++offered;
