@@ -7,7 +7,7 @@ ticks() {
   local field=$1 pid words sum=0
   shift
   for pid in "$@"; do
-    read -ra words <"/proc/$pid/stat"
+    read -ra words 2>/dev/null <"/proc/$pid/stat" || continue # it has exited, and its parent counts it
     sum=$((sum + words[field - 1] + words[field]))
   done
   echo "$sum"

@@ -66,13 +66,14 @@ hexad_counter() {
 # SYSTEM: prints its MTRs, the bytes of its boxcars, and the bytes sent to all nodes, so far. A mount has no metrics: the
 # nodes count for it, and know no MTRs.
 hexad_log_counters() {
-  local name nodes
+  local name nodes copies=6
   if [[ $1 == hexad ]]; then
     for name in mtrs_total boxcar_bytes_sum log_sent_bytes_total; do echo "$(hexad_counter "compute_$name" "$hexad_metrics")"; done
     return
   fi
   nodes=$(hexad_do status --json | awk -F '"' '$2 == "metrics" { print $4 }')
-  echo 0 $(($(hexad_counter node_boxcar_bytes_sum $nodes) / 6)) "$(hexad_counter node_received_bytes_total $nodes)"
+  if [[ $1 == *-2of3-* ]]; then copies=3; fi
+  echo 0 $(($(hexad_counter node_boxcar_bytes_sum $nodes) / copies)) "$(hexad_counter node_received_bytes_total $nodes)"
 }
 
 hexad_stop() {

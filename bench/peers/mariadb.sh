@@ -125,7 +125,7 @@ mariadb_settle() {
 }
 
 mariadb_stop() {
-  if [[ $1 == *-hexad ]]; then return; fi # it ends with its cluster
+  if [[ $1 == *-hexad ]]; then return 0; fi # it ends with its cluster
   end_spawned "$1"
   if [[ $1 == *-floor ]]; then floor_stop "$1"; fi
 }

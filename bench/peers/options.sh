@@ -1,11 +1,13 @@
 # The options of run: their defaults, the help, and the refusals. Sourced by run.
-known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-floor mariadb mariadb-hexad mariadb-floor etcd dqlite dynamodb-hexad dynalite dynalite-hexad"
+known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-2of3-hexad postgresql-floor mariadb mariadb-hexad mariadb-floor etcd dqlite dynamodb-hexad dynalite dynalite-hexad"
 systems="hexad postgresql mariadb"
 loads="upsert pgbench-prepared oltp_insert oltp_update_non_index oltp_write_only oltp_point_select"
 clients="1 16 64"
 seconds=2
 rounds=2
 scale=50
+known_steps="scan restart read index tpc-b vacuum copy-database restore tables"
+steps="scan read index tpc-b"
 install=
 keep=
 rate=
@@ -18,9 +20,10 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
                           oltp_update_non_index oltp_update_index oltp_write_only oltp_read_write
                           oltp_point_select, or another of sysbench's ($loads);
                           pgbench-init times pgbench -i with one client, and counts rows as transactions;
-                          real-size and real-size-text run PostgreSQL with 3 GB and shared_buffers=256MB, for about
-                          twelve minutes a round. Their defaults: --systems "postgresql postgresql-hexad" --scale 200
-                          --seconds 10; TPC-B runs six times as long
+                          real-size and real-size-text run PostgreSQL with 1.5 GB and shared_buffers=256MB, on volumes
+                          and with standbys, for about fifteen minutes a round. Their defaults are --scale 100 and
+                          --seconds 10; TPC-B runs four times as long
+  --steps "STEP ..."      of real-size, after its load ($steps); also restart vacuum copy-database restore tables
   --scale N               of pgbench-init and real-size, in 100,000 rows ($scale)
   --clients "N ..."       connections at once ($clients)
   --rate N                an open loop: N transactions a second arrive at random, and wait for a free connection.
@@ -28,7 +31,7 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
                           dynamodb-hexad, dynalite (unsynced) and dynalite-hexad (syncing, on a mount), which run upsert and get,
-                          postgresql-alone, postgresql-hexad and mariadb-hexad (on volumes of Hexad),
+                          postgresql-alone; postgresql-hexad, postgresql-2of3-hexad and mariadb-hexad (on volumes of Hexad),
                           postgresql-floor and mariadb-floor (the limits of those two: FUSE and six nodes without any logic)
   --distance TIME         added to every link between zones, each way: 0.5ms, 500us; at most 100ms
   --disk TIME             added to every fsync: 1ms. With either option every system runs through a relay,
@@ -82,6 +85,7 @@ take_value() {
     --loads) loads=$2 ;;
     --clients) clients=$2 ;;
     --systems) systems=$2 ;;
+    --steps) steps=$2 ;;
     --seconds) check_count "$@"; seconds=$2 ;;
     --rounds) check_count "$@"; rounds=$2 ;;
     --rate) check_count "$@"; rate=$2 ;;
@@ -101,12 +105,12 @@ take_value() {
 read_options() {
   local word
   if [[ " $*" =~ \ --loads\ ([a-z][a-z_-]*\ +)*real-size ]]; then
-    systems="postgresql postgresql-hexad" scale=200 seconds=10
+    systems="postgresql-4of6 postgresql-hexad postgresql postgresql-2of3-hexad postgresql-alone" scale=100 seconds=10
     pg_settings=("${pg_settings[@]/shared_buffers=*/shared_buffers=256MB}")
   fi
   while (($#)); do
     case $1 in
-      --loads | --clients | --rate | --systems | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
+      --loads | --clients | --rate | --systems | --steps | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
         [[ $# -gt 1 && -n $2 && $2 != --* ]] || refuse "$1 needs a value" "bench/peers/run --help"
         take_value "$1" "$2"
         shift ;;
@@ -121,6 +125,10 @@ read_options() {
   check_list --systems $systems
   check_list --loads $loads
   check_list --clients $clients
+  check_list --steps $steps
+  for word in $steps; do
+    [[ " $known_steps " == *" $word "* ]] || refuse "unknown step $word" "choose of: $known_steps"
+  done
   for word in $clients; do check_count --clients "$word"; done
   for word in $systems; do
     [[ " $known_systems " == *" $word "* ]] || refuse "unknown system $word" "choose of: $known_systems"

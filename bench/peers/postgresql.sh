@@ -1,11 +1,14 @@
-# PostgreSQL. As `postgresql`, a primary and two standbys: a commit is answered when its log is on the primary's disk and
-# on one standby's (2 of 3 copies). As `postgresql-4of6` with five standbys, three of which must have it: what Hexad
-# promises. `postgresql-alone` promises its own disk, `postgresql-hexad` runs on a volume of Hexad, `postgresql-floor` has its
-# log on the floor. Sourced by run.
+# PostgreSQL, always with data checksums. As `postgresql`, a primary and two standbys: a commit is answered when its log is on
+# the primary's disk and on one standby's (2 of 3 copies). As `postgresql-4of6` with five standbys, three of which must have
+# it. `postgresql-hexad` and `postgresql-2of3-hexad` make the same promises on volumes of Hexad. `postgresql-alone` promises
+# its own disk, and `postgresql-floor` has its log on the floor. Sourced by run.
 pg_find_newest() { pg_bin=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)"); }
 pg_find_newest
-declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460 [postgresql-floor]=17470)
-declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0 [postgresql-floor]=0)
+declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460
+  [postgresql-2of3-hexad]=17465 [postgresql-floor]=17470)
+declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0
+  [postgresql-2of3-hexad]=0 [postgresql-floor]=0)
+declare -A pg_volumes=([postgresql-hexad]=postgres [postgresql-2of3-hexad]=postgres-2of3)
 # The zones of the standbys; the primary is in a.
 declare -A pg_zones=([postgresql]=bc [postgresql-4of6]=abbcc)
 pg_user=$(server_user postgres)
@@ -32,7 +35,9 @@ postgresql_start() {
   local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=() option=
   need_ports "$port" $((standbys + 1))
   if [[ $1 == *-hexad ]]; then
-    hexad_engine postgres --port "$port" -- "${pg_settings[@]/#/--}"
+    hexad_start
+    if [[ $1 == *-2of3-* ]]; then hexad_do volume create "${pg_volumes[$1]}" --page-size 8192 --quorum 2/3 >/dev/null; fi
+    hexad_engine postgres "${pg_volumes[$1]}" --port "$port" -- "${pg_settings[@]/#/--}"
     pg_sql "$1" "CREATE ROLE bench SUPERUSER LOGIN" postgres >/dev/null
   else
     delays_start "$1" "$pg_user" < <(for ((standby = 1; standby <= standbys; ++standby)); do
@@ -40,9 +45,8 @@ postgresql_start() {
     done)
     server_folder "$home" "$pg_user"
     if [[ $1 == *-floor ]]; then option=--wal-segsize=1024; fi
-    if [[ $1 == *-twin ]]; then option=--data-checksums; fi
-    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 $option >"$home.initdb" 2>&1 ||
-      fail "initdb: $(tail -n 5 "$home.initdb")"
+    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 --data-checksums $option \
+      >"$home.initdb" 2>&1 || fail "initdb: $(tail -n 5 "$home.initdb")"
     printf '%s\n' "listen_addresses = '127.0.0.1'" "unix_socket_directories = ''" "${pg_settings[@]}" |
       as_server "$pg_user" tee -a "$home/primary/postgresql.conf" >/dev/null
     if [[ $1 == *-twin ]]; then printf '%s\n' "${pg_twin_settings[@]}" >>"$home/primary/postgresql.conf"; fi
@@ -75,7 +79,9 @@ postgresql_version() { pg_sql "$1" "SHOW server_version"; }
 
 postgresql_describe() {
   local standbys=${pg_standbys[$1]}
-  if [[ $1 == *-hexad ]]; then
+  if [[ $1 == *-2of3-hexad ]]; then
+    echo "promise: a commit is on the disks of 2 of 3 nodes, one in each zone"
+  elif [[ $1 == *-hexad ]]; then
     hexad_describe
   elif [[ $1 == *-floor ]]; then
     floor_describe
@@ -87,7 +93,7 @@ postgresql_describe() {
   fi
   pg_sql "$1" "SELECT 'settings: ' || string_agg(name || '=' || current_setting(name), ', ' ORDER BY name) FROM pg_settings
     WHERE name IN ('fsync', 'wal_sync_method', 'synchronous_commit', 'synchronous_standby_names', 'commit_delay',
-                   'full_page_writes', 'shared_buffers', 'max_wal_size') AND setting <> ''"
+                   'full_page_writes', 'data_checksums', 'shared_buffers', 'max_wal_size') AND setting <> ''"
 }
 
 postgresql_delay() { if [[ $1 == *-hexad ]]; then hexad_delay "$@"; else delays_set "$@"; fi; }
@@ -122,7 +128,7 @@ postgresql_settle() {
 
 postgresql_stop() {
   local folder
-  if [[ $1 == *-hexad ]]; then return; fi # it ends with its cluster
+  if [[ $1 == *-hexad ]]; then return 0; fi # it ends with its cluster
   for folder in "$work/$1"/{s?,primary}; do
     if [[ -f $folder/postmaster.pid ]]; then
       as_server "$pg_user" "$pg_bin/pg_ctl" -D "$folder" -s -m immediate stop || true

@@ -32,9 +32,15 @@ function aim_at(pair, load, one, sixteen, sixty_four) {
   aims[pair, load, 16] = sixteen
   aims[pair, load, 64] = sixty_four
 }
+# `list` has a row, its clients and its aim, for each row.
+function aim_real(pair, list,   word, n, i) {
+  n = split(list, word, " ")
+  for (i = 1; i < n; i += 3) aims[pair, word[i], word[i + 1]] = word[i + 2]
+}
 BEGIN {
   pairs = split("hexad/postgresql-4of6 hexad/etcd hexad/dqlite hexad/postgresql hexad/mariadb " \
-                "postgresql-hexad/postgresql postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone " \
+                "postgresql-hexad/postgresql-4of6 postgresql-2of3-hexad/postgresql postgresql-hexad/postgresql " \
+                "postgresql-hexad/postgresql-alone " \
                 "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor " \
                 "dynamodb-hexad/dynalite-hexad dynamodb-hexad/dynalite dynamodb-hexad/postgresql-4of6 " \
                 "mariadb-hexad/mariadb mariadb-floor/mariadb mariadb-hexad/mariadb-floor", pair, " ")
@@ -47,9 +53,11 @@ BEGIN {
     aim_at("dynamodb-hexad/dynalite", "upsert", 0, 1, 1)
     aim_at("dynamodb-hexad/postgresql-4of6", "upsert", 0, 1.5, 1.5)
     aims["dynamodb-hexad/dynalite", "get", 16] = 3
-    n = split("load 1 0.8 scan-cold 1 0.5 scan-warm 1 0.8 read-0-10s 16 0.35 read-30-40s 16 0.8 read-warm 1 0.9 " \
-              "read-warm 16 0.9 create-index 1 0.6 tpc-b 16 0.8", real, " ")
-    for (i = 1; i < n; i += 3) aims["postgresql-hexad/postgresql", "real/" real[i], real[i + 1]] = real[i + 2]
+    aim_real("postgresql-hexad/postgresql-4of6", "real/load 1 2.2 real-text/load 1 1.5 real/tpc-b 16 1.8 real/tpc-b 64 2")
+    aim_real("postgresql-2of3-hexad/postgresql", "real/load 1 1.3 real/tpc-b 64 1.6")
+    aim_real("postgresql-hexad/postgresql", "real/load 1 1 real/scan-cold 1 0.5 real/scan-warm 1 0.8 real/read-0-10s 16 0.35 " \
+             "real/read-30-40s 16 0.8 real/read-warm 1 0.9 real/read-warm 16 0.9 real/create-index 1 0.8 real/tpc-b 16 1.1 " \
+             "real/read-after-tpc-b 16 0.8")
   }
   if (delays == "500/1000") aim_at("hexad/postgresql-4of6", "upsert", 1.2, 1.3, 1.3)
 }
