@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/escaping.h"
@@ -121,7 +122,8 @@ class Importer {
     request["Source"] = source_;
     RETURN_IF_ERROR(Begin(request));
     schema_ = KeySchemaOf(request);
-    RETURN_IF_ERROR(ReadFiles(source));
+    files_ = source.files;
+    RETURN_IF_ERROR(Sort(source.bytes));
     RETURN_IF_ERROR(SendAll());
     if (stored_ == taken_) return stored_;
     return Unfinished(absl::AbortedError("the table has more items than the export"));
@@ -131,10 +133,10 @@ class Importer {
   absl::Status Begin(const nlohmann::json& request) {
     const auto begun = CallTables(api_, "HexadBeginImport", request);
     if (dynamodb::ErrorType(begun.status()) == dynamodb::kInUseError) {
-      return process::Refused(
-          {"table " + table_ + " exists",
-           "it is complete, or is being filled from other files or with another definition",
-           "choose another name, or delete that table"});
+      return process::Refused({"table " + table_ + " exists",
+                               "it is complete, or is being filled from other files, with another "
+                               "definition or by 0.3.0",
+                               "choose another name, or delete that table"});
     }
     RETURN_IF_ERROR(begun.status());
     stored_ = begun->value("ItemCount", uint64_t{0});
@@ -142,19 +144,27 @@ class Importer {
     return absl::OkStatus();
   }
 
-  absl::Status ReadFiles(const Export& source) {
-    Progress progress("reading", "items", session_.progress);
+  absl::Status Sort(uint64_t total_bytes) {
+    Progress progress("sorting", "items", session_.progress);
     uint64_t bytes_done = 0;
-    for (const ExportFile& file : source.files) {
-      RETURN_IF_ERROR(ReadFile(file, [&](uint64_t bytes) {
-        progress.SetShare(bytes_done + bytes, source.bytes, read_);
+    for (size_t index = 0; index < files_.size(); ++index) {
+      RETURN_IF_ERROR(ReadFile(index, [&](uint64_t bytes) {
+        progress.SetShare(bytes_done + bytes, total_bytes, read_);
       }));
-      bytes_done += file.bytes;
+      bytes_done += files_[index].bytes;
     }
+    return Advance();
+  }
+
+  absl::Status Advance() {
+    auto line = sorter_.Next();
+    if (!line.ok()) return Unfinished(line.status());
+    next_ = *std::move(line);
     return absl::OkStatus();
   }
 
-  absl::Status ReadFile(const ExportFile& file, absl::FunctionRef<void(uint64_t bytes)> report) {
+  absl::Status ReadFile(size_t index, absl::FunctionRef<void(uint64_t bytes)> report) {
+    const ExportFile& file = files_[index];
     const uint64_t before = read_;
     LineReader lines(file.path);
     for (;;) {
@@ -168,7 +178,7 @@ class Importer {
       if (++read_ % kItemsPerRequest == 0) report(lines.bytes_read());
       const absl::StatusOr<std::string> key = TreeKeyOfLine(schema_, *line);
       if (!key.ok()) return Abandon(lines.place(), key.status());
-      const absl::Status added = sorter_.Add(*key, {*std::move(line), lines.place()});
+      const absl::Status added = sorter_.Add(*key, {*std::move(line), index, lines.line()});
       if (!added.ok()) return Unfinished(added);
     }
     if (!file.items.has_value() || *file.items == read_ - before) return absl::OkStatus();
@@ -180,13 +190,12 @@ class Importer {
   absl::Status SendAll() {
     Progress progress("importing", "items", session_.progress);
     const uint64_t resumed_at = stored_;
-    for (;;) {
-      auto line = sorter_.Next();
-      if (!line.ok()) return Unfinished(line.status());
-      if (!line->has_value()) break;
-      if (++taken_ <= stored_) continue;
-      pending_bytes_ += (*line)->text.size();
-      pending_.push_back(**std::move(line));
+    while (next_.has_value()) {
+      if (++taken_ > stored_) {
+        pending_bytes_ += next_->text.size();
+        pending_.push_back(*std::move(next_));
+      }
+      RETURN_IF_ERROR(Advance());
       while (pending_.size() >= kItemsPerRequest || pending_bytes_ >= kBytesPerRequest) {
         RETURN_IF_ERROR(Send());
         progress.SetShare(stored_, read_, stored_ - std::min(resumed_at, stored_));
@@ -202,8 +211,10 @@ class Importer {
     body.Text("TableName", table_).Text("Source", source_).Number("Offset", offset).Array("Items");
     for (const PlacedLine& line : pending_) body.Raw({}, line.text);
     const auto response = CallPatiently(api_, "HexadImportItems", body.Finish());
-    if (dynamodb::ErrorType(response.status()) == dynamodb::kValidationError && !pending_.empty())
-      return Abandon(pending_.front().place, response.status());
+    if (dynamodb::ErrorType(response.status()) == dynamodb::kValidationError && !pending_.empty()) {
+      const PlacedLine& invalid = pending_.front();
+      return Abandon(absl::StrCat(files_[invalid.file].path, ":", invalid.line), response.status());
+    }
     if (!response.ok()) return Unfinished(response.status());
     stored_ = response->value("ItemCount", uint64_t{0});
     if (stored_ < offset) return Unfinished(absl::AbortedError("the volume went back"));
@@ -242,8 +253,10 @@ class Importer {
   LineSorter sorter_;
   std::string source_;
   dynamodb::KeySchema schema_;
-  uint64_t read_ = 0;   // from the files
-  uint64_t taken_ = 0;  // from the sorter
+  std::vector<ExportFile> files_;
+  std::optional<PlacedLine> next_;  // the first that is not taken
+  uint64_t read_ = 0;               // from the files
+  uint64_t taken_ = 0;              // from the sorter
   uint64_t stored_ = 0;
   std::deque<PlacedLine> pending_;  // the last ones that were taken
   size_t pending_bytes_ = 0;

@@ -21,6 +21,7 @@ class LineReader {
   absl::StatusOr<std::string> Next();
   // "FILE:LINE" of the last result.
   std::string place() const { return path_ + ":" + std::to_string(line_); }
+  uint64_t line() const { return line_; }
   // Of the file as it is stored.
   uint64_t bytes_read() const { return static_cast<uint64_t>(gzoffset(file_.get())); }
 

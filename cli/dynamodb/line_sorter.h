@@ -1,9 +1,11 @@
-// Sorts more lines than fit in memory. They wait in unnamed files in $TMPDIR or /var/tmp, which take up
-// to twice their size. SQLite does the work.
+// Sorts more lines than fit in memory. They wait in unnamed files in $TMPDIR or /var/tmp, which take about
+// twice the size of the lines and their keys. SQLite does the work.
 #pragma once
 
 #include <sqlite3.h>
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,7 +17,8 @@ namespace hexad::cli {
 
 struct PlacedLine {
   std::string text;
-  std::string place;  // for messages
+  size_t file = 0;  // the caller's number for it
+  uint64_t line = 0;
 };
 
 // Errors: CANCELLED after Ctrl-C, and UNAVAILABLE if the files fail, as on a full disk.
@@ -25,7 +28,7 @@ class LineSorter {
 
   // REQUIRES: Next was never called.
   absl::Status Add(std::string_view key, const PlacedLine& line);
-  // By the bytes of their keys, and then in the order of Add. Nothing at the end; call it no more then.
+  // By the bytes of their keys, and then in the order of Add. The first call sorts. Nothing at the end; call it no more then.
   absl::StatusOr<std::optional<PlacedLine>> Next();
 
  private:
