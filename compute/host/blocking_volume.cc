@@ -370,7 +370,6 @@ bool BlockingVolume::IsCached(PageNo page) const {
 
 // ---- how it is ----------------------------------------------------------------------------------
 
-// For messages.
 Lsn BlockingVolume::vdl() const {
   Lsn vdl;
   Look([&](const PagedVolume& volume) { vdl = volume.core().vdl(); });

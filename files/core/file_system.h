@@ -80,7 +80,7 @@ class FileSystem {
   };
   Answer<StartedRead> StartRead(const ReadRequest& request);
   Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
-  // A hint that nobody will read or change the pages of this range. It needs no pages.
+  // A hint that nobody will read or change the pages that end in this range. It needs no pages.
   void Discard(Ino file, uint64_t offset, size_t size);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);

@@ -143,8 +143,10 @@ void FileSystem::Discard(Ino file, uint64_t offset, size_t size) {
   Operation lookup = Begin(Purpose::kRead);
   lookup.transaction.FetchNothing();
   Inode inode = LoadFile(lookup, file);
-  for (const PageNo page : FileBytes(lookup.tree, allocator_, file, inode).Locate(offset, size))
-    store_.Discard(page);
+  const uint64_t end = (offset + size) / options_.page_size * options_.page_size;
+  if (end <= offset) return;
+  FileBytes body(lookup.tree, allocator_, file, inode);
+  for (const PageNo page : body.Locate(offset, end - offset)) store_.Discard(page);
 }
 
 Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {

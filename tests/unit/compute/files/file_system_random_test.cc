@@ -88,6 +88,9 @@ class World {
     } else {
       Crash();
     }
+    if (random.OneIn(4)) {
+      for (const auto& [ino, file] : twin_.files) files_->Discard(ino, 0, 1 << 20);
+    }
     if (waiting_.size() > 6) Settle();
   }
 

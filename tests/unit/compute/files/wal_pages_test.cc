@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "tests/unit/compute/files/memory_pages.h"
 #include "tests/unit/compute/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
@@ -58,6 +59,26 @@ TEST_F(WalPagesTest, APageThatChangesAgainStays) {
   Sync(1);
   EXPECT_EQ(DiscardedBytes(), (kPages - 2) * kWalPage);
   EXPECT_EQ(Read(kSegment), written.replace(0, kWalPage, kWalPage, 'x'));
+}
+
+TEST_F(WalPagesTest, ALargerPageStaysUntilAllOfItIsFinished) {
+  MemoryPages volume{.page_size = 2 * kWalPage};
+  MountedPages mounted(volume, {});
+  ASSERT_TRUE(mounted.Open().ok());
+  FileSystem& files = mounted.files;
+  const Ino file =
+      files.Make(kRoot, kSegment, {.mode = S_IFREG | 0644, .target = {}}, kNow).value.ino;
+  size_t discarded = 0;
+  for (size_t page = 0; page < 4 * kPages; ++page) {
+    const WritePart part{.file = file, .offset = page * kWalPage, .size = kWalPage};
+    for (const char filler : {'a', 'b'}) {
+      ASSERT_EQ(files.Write(file, part.offset, std::string(kWalPage, filler), kNow).error, 0);
+      DiscardFinishedWal(files, kSegment, part);
+      ASSERT_TRUE(mounted.Commit());
+      discarded += files.Trim().discarded.size();
+    }
+  }
+  EXPECT_EQ(discarded, 64U) << "two batches";
 }
 
 TEST_F(WalPagesTest, OtherFilesStayCached) {
