@@ -3,6 +3,7 @@
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/server_builder.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -140,7 +141,11 @@ void RpcServer::OnAccepted(bool ok) {
         proto::tls::RoleOfCaller(*call->context.auth_context()).value_or(proto::tls::Role::kNode);
   }
   const proto::PeerRelease peer = ReleaseOfCaller(call->context);
-  absl::Status admitted = proto::CheckPeer(peer, level_);
+  uint32_t level = level_;
+  // An empty node learns the level from this call, also if its peers no longer speak its lowest one.
+  if (call->context.method() == "/hexad.v1.SegmentService/ExchangeStamps")
+    level = std::max(level, std::min(peer.min_level, proto::ThisRelease().max_level));
+  absl::Status admitted = proto::CheckPeer(peer, level);
   if (admitted.ok()) admitted = CheckAddressee(call->context, handler_);
   if (!admitted.ok()) return Refuse(std::move(call), std::move(admitted));
   if (call->context.method() == kLogMethod) return StartStream(std::move(call), peer);
