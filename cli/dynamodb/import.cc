@@ -20,6 +20,7 @@
 #include "cli/interrupt.h"
 #include "cli/progress.h"
 #include "compute/dynamodb/tables/keys.h"
+#include "compute/dynamodb/tables/table.h"
 #include "compute/dynamodb/values/value_json.h"
 #include "process/line_file.h"
 #include "process/messages/explain.h"
@@ -92,9 +93,7 @@ dynamodb::KeySchema KeySchemaOf(const nlohmann::json& request) {
   return schema;
 }
 
-// Empty if the item's key is invalid. It is then sent first, and the server says what is wrong.
-absl::StatusOr<std::string> TreeKeyOfLine(const dynamodb::KeySchema& schema,
-                                          const std::string& text) {
+absl::StatusOr<std::string> TreeKeyOfLine(const dynamodb::Table& table, const std::string& text) {
   std::string key;
   RETURN_IF_ERROR(dynamodb::Json::Parse(text, [&](dynamodb::Json line) -> absl::Status {
     if (!line["Item"]) {
@@ -102,7 +101,7 @@ absl::StatusOr<std::string> TreeKeyOfLine(const dynamodb::KeySchema& schema,
                                                      : R"(each line must be {"Item": {...}})");
     }
     ASSIGN_OR_RETURN(const dynamodb::Item item, dynamodb::ParseItem(line["Item"]));
-    key = dynamodb::TreeKey(schema, item).value_or(std::nullopt).value_or("");
+    ASSIGN_OR_RETURN(key, table.LocateItem(item));
     return absl::OkStatus();
   }));
   return key;
@@ -121,7 +120,8 @@ class Importer {
         dynamodb::KeyHash(absl::StrCat("by key/", source.fingerprint, SchemaOf(request))));
     request["Source"] = source_;
     RETURN_IF_ERROR(Begin(request));
-    schema_ = KeySchemaOf(request);
+    target_.name = table_;
+    target_.key = KeySchemaOf(request);
     files_ = source.files;
     RETURN_IF_ERROR(Sort(source.bytes));
     RETURN_IF_ERROR(SendAll());
@@ -176,7 +176,7 @@ class Importer {
             absl::UnavailableError(absl::StrCat(file.path, ": ", line.status().message())));
       if (line->empty()) break;
       if (++read_ % kItemsPerRequest == 0) report(lines.bytes_read());
-      const absl::StatusOr<std::string> key = TreeKeyOfLine(schema_, *line);
+      const absl::StatusOr<std::string> key = TreeKeyOfLine(target_, *line);
       if (!key.ok()) return Abandon(lines.place(), key.status());
       const absl::Status added = sorter_.Add(*key, {*std::move(line), index, lines.line()});
       if (!added.ok()) return Unfinished(added);
@@ -252,7 +252,7 @@ class Importer {
   const std::string table_;
   LineSorter sorter_;
   std::string source_;
-  dynamodb::KeySchema schema_;
+  dynamodb::Table target_;  // only its name and key
   std::vector<ExportFile> files_;
   std::optional<PlacedLine> next_;  // the first that is not taken
   uint64_t read_ = 0;               // from the files

@@ -28,7 +28,8 @@ class LineSorter {
 
   // REQUIRES: Next was never called.
   absl::Status Add(std::string_view key, const PlacedLine& line);
-  // By the bytes of their keys, and then in the order of Add. The first call sorts. Nothing at the end; call it no more then.
+  // By the bytes of their keys, and then in the order of Add. The first call sorts.
+  // Nothing at the end; call it no more then.
   absl::StatusOr<std::optional<PlacedLine>> Next();
 
  private:
