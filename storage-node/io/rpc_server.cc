@@ -142,9 +142,13 @@ void RpcServer::OnAccepted(bool ok) {
   }
   const proto::PeerRelease peer = ReleaseOfCaller(call->context);
   uint32_t level = level_;
-  // An empty node learns the level from this call, also if its peers no longer speak its lowest one.
-  if (call->context.method() == "/hexad.v1.SegmentService/ExchangeStamps")
-    level = std::max(level, std::min(peer.min_level, proto::ThisRelease().max_level));
+  // An empty node starts at its lowest level, which the next release no longer speaks. It must still
+  // be able to join, and then learns the cluster's level from an exchange of stamps.
+  if (peer.min_level > level &&
+      (handler_.Identity().cluster == ClusterId() ||
+       call->context.method() == "/hexad.v1.SegmentService/ExchangeStamps")) {
+    level = std::min(peer.min_level, proto::ThisRelease().max_level);
+  }
   absl::Status admitted = proto::CheckPeer(peer, level);
   if (admitted.ok()) admitted = CheckAddressee(call->context, handler_);
   if (!admitted.ok()) return Refuse(std::move(call), std::move(admitted));
