@@ -40,12 +40,15 @@ real_size_counters() {
 real_size_usage() {
   local server pids disk sectors=0
   server=$(real_size_sql "$1" "SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)")
-  pids="$server $(pgrep -P "$server" | xargs)"
-  if [[ $1 == *-hexad ]]; then pids+=" $(pgrep -f -- "hexad-mount .*$work/.* --volume ${pg_volumes[$1]} " | xargs)"; fi
+  mapfile -t pids < <(
+    echo "$server"
+    pgrep -P "$server"
+    if [[ $1 == *-hexad ]]; then pgrep -f -- "hexad-mount .*$work/.* --volume ${pg_volumes[$1]} "; fi
+  )
   disk=/sys/dev/block/$(stat -c '%Hd:%Ld' "$work")/stat
   if [[ -e $disk ]]; then sectors=$(awk '{ print $7 }' "$disk"); fi # Btrfs and ZFS have no single device
   echo "$(awk '$1 == "cpu" { print $2 + $3 + $4 + $7 + $8 }' /proc/stat) $(ticks 16 $$)" \
-    "$(($(ticks 14 $pids) + $(ticks 16 $pids))) $sectors"
+    "$(($(ticks 14 "${pids[@]}") + $(ticks 16 "${pids[@]}"))) $sectors"
 }
 
 # SYSTEM: finishes the work that a cell has left behind.
