@@ -190,7 +190,7 @@ Answer<bool> FileSystem::Tidy() {
   return {error, has_given_up_ || !is_tidy_};
 }
 
-bool FileSystem::TakeChanges(Mtr& mtr) { return store_.TakeChanges(mtr); }
+bool FileSystem::TakeChanges(Mtr& mtr, Scope scope) { return store_.TakeChanges(mtr, scope); }
 
 void FileSystem::ChangesTaken() { store_.ChangesTaken(); }
 

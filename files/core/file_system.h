@@ -2,7 +2,7 @@
 //
 // Every change joins one window, in order. TakeChanges turns the window into one MTR, whoever wrote
 // what: so the volume always holds a prefix of what was done, and needs neither a journal nor a
-// check after a crash.
+// check after a crash. The one exception is an overwrite that its caller allows to be deferred.
 //
 // An operation happens whole and at once, or not at all. If it needs pages of the volume that are
 // not here it answers kWantsPages and changes nothing: read what TakeWanted names, Give it, and call
@@ -79,7 +79,8 @@ class FileSystem {
     ReadPath path = ReadPath::kDirectOrFetch;  // of the whole pages that are not here
   };
   Answer<StartedRead> StartRead(const ReadRequest& request);
-  Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
+  Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now,
+                     Writing how = Writing::kInOrder);
   // A hint that nobody will read or change the pages that end in this range. It needs no pages.
   void Discard(Ino file, uint64_t offset, size_t size);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
@@ -106,10 +107,10 @@ class FileSystem {
 
   // Everything since the last call, added to `mtr`. False: nothing has changed. The pages stay here
   // until ChangesTaken.
-  bool TakeChanges(Mtr& mtr);
+  bool TakeChanges(Mtr& mtr, Scope scope = Scope::kAll);
   // Volume::Commit has ordered the oldest MTR that was not told yet.
   void ChangesTaken();
-  size_t changed_bytes() const;  // of pages in the window
+  size_t changed_bytes() const;  // of pages in the window, and deferred ones
 
  private:
   enum class Purpose : uint8_t { kRead, kWrite, kFree };

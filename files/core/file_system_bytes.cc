@@ -108,7 +108,8 @@ Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   return {0, std::move(read)};
 }
 
-Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now) {
+Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now,
+                               Writing how) {
   if (bytes.empty()) return {};
   Operation operation = Begin(Purpose::kWrite);
   const Inode before = LoadFile(operation, file);
@@ -127,6 +128,7 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   const bool is_recent =
       inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;
   const bool is_in_place = inode.size == before.size && inode.pages == before.pages;
+  if (how == Writing::kDeferrable && is_in_place) operation.transaction.DeferFilePages();
   const bool stays_here = is_in_place && is_recent && times_.size() < kMostTimes;
   if (!stays_here) operation.inodes.Store(file, inode);
   if (const int error = End(operation); error != 0) return {error};

@@ -40,7 +40,7 @@ size_t PageStore::WeightOf(const Frame& frame) const {
   return frame.now.bytes == zeros_ ? kRecordBytes : page_size_;
 }
 
-void PageStore::Put(PageNo page, PageImage image, bool is_new) {
+void PageStore::Put(PageNo page, PageImage image, bool is_new, Writing how) {
   asked_.erase(page);  // an answer that is on its way is older than this
   untold_.erase(page);
   const auto [found, is_absent] = frames_.try_emplace(page);
@@ -50,8 +50,15 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new) {
     frame.clean->erase(frame.place);
     frame.clean = nullptr;
   }
+  if (how == Writing::kDeferrable) {
+    INVARIANT(!IsInWindow(page));
+    deferred_.insert(page);
+  } else if (deferred_.contains(page)) {
+    window_.merge(deferred_);  // alone, the page might be a part of a write
+  } else {
+    window_.insert(window_.end(), page);
+  }
   if (frame.before == nullptr) {
-    window_.push_back(page);
     frame.before = frame.now.bytes;
   } else {
     changed_bytes_ -= WeightOf(frame);
@@ -65,6 +72,8 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new) {
   frame.now = std::move(image);
   changed_bytes_ += WeightOf(frame);
 }
+
+bool PageStore::IsInWindow(PageNo page) const { return window_.contains(page); }
 
 void PageStore::Keep(PageNo page) {
   if (const auto found = frames_.find(page); found != frames_.end()) found->second.is_kept = true;
@@ -145,11 +154,11 @@ void PageStore::MakeClean(PageNo page, Frame& frame) {
   frame.place = places.begin();
 }
 
-bool PageStore::TakeChanges(Mtr& mtr) {
+bool PageStore::TakeChanges(Mtr& mtr, Scope scope) {
+  if (scope == Scope::kAll) window_.merge(deferred_);
   if (window_.empty()) return false;
-  std::sort(window_.begin(), window_.end());
   const size_t changes = mtr.changes().size();
-  mtr.Reserve(mtr.bytes() + changed_bytes_);
+  mtr.Reserve(mtr.bytes() + std::min(changed_bytes_, window_.size() * page_size_));
   ++mtrs_taken_;
   for (const PageNo page : window_) {
     Frame& frame = frames_.at(page);
@@ -157,12 +166,14 @@ bool PageStore::TakeChanges(Mtr& mtr) {
     if (frame.now.bytes != frame.before) {
       WriteDifference(page, *frame.before, *frame.now.bytes, mtr);
     }
+    changed_bytes_ -= WeightOf(frame);
     frame.before = nullptr;
     frame.is_new = false;
     frame.taken_by = mtrs_taken_;
   }
-  taken_.push_back(std::exchange(window_, {}));
-  changed_bytes_ = 0;
+  INVARIANT((changed_bytes_ == 0) == deferred_.empty());
+  taken_.emplace_back(window_.begin(), window_.end());
+  window_.clear();
   if (mtr.changes().size() > changes) return true;
   // Everything became again what it was. The pages may still belong to an MTR before this one.
   if (taken_.size() == 1) {

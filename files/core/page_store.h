@@ -2,6 +2,7 @@
 // bounded part of those that are as the volume has them.
 //
 //   changed     in the window: the next MTR says how it differs from what it was
+//   deferred    changed, but an MTR of Scope::kOrdered leaves it behind
 //   taken       an MTR that nobody has ordered yet has it: the volume would answer an older image
 //   clean       may be dropped. Pages of the tree stay longer than pages of files
 #pragma once
@@ -46,8 +47,10 @@ class PageStore {
   PageImage* Find(PageNo page);
   void Want(PageNo page);
   // The page changes. `is_new`: whatever it held before is gone, and nobody needs to know it.
-  // REQUIRES: it is here or new.
-  void Put(PageNo page, PageImage image, bool is_new);
+  // REQUIRES: it is here or new, and not both deferrable and IsInWindow.
+  void Put(PageNo page, PageImage image, bool is_new, Writing how = Writing::kInOrder);
+  // True if every MTR that is taken next has the page.
+  bool IsInWindow(PageNo page) const;
   // Drops what is too much. Between two calls nothing is dropped.
   Trimmed Trim();
   // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.
@@ -62,7 +65,7 @@ class PageStore {
   bool IsWanted(PageNo page) const { return asked_.contains(page); }
   void Give(const WantedPage& wanted, std::string image);
 
-  bool TakeChanges(Mtr& mtr);
+  bool TakeChanges(Mtr& mtr, Scope scope = Scope::kAll);
   void ChangesTaken();
   size_t changed_bytes() const { return changed_bytes_; }
   size_t clean_bytes() const;
@@ -92,8 +95,10 @@ class PageStore {
   Places clean_nodes_;
   Places clean_others_;
 
-  std::vector<PageNo> window_;
-  size_t changed_bytes_ = 0;
+  // Each changed page is in exactly one of these.
+  std::set<PageNo> window_;
+  std::set<PageNo> deferred_;
+  size_t changed_bytes_ = 0;               // of both
   std::deque<std::vector<PageNo>> taken_;  // of each MTR that is not ordered yet
   uint64_t mtrs_taken_ = 0;
   uint64_t mtrs_ordered_ = 0;

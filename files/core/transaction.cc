@@ -118,12 +118,17 @@ void Transaction::Release(PageNo first, uint32_t count) {
 
 void Transaction::Commit() {
   INVARIANT(ok());
+  const auto is_due = [this](const auto& one) {
+    return !one.second.is_node && store_.IsInWindow(one.first);
+  };
+  const bool defers = defers_ && std::ranges::none_of(changed_, is_due);
   for (auto& [page, changed] : changed_) {
     PageImage image{std::move(changed.bytes), changed.is_node};
     const bool is_empty =
         image.bytes == nullptr || (changed.is_new && *image.bytes == *store_.zeros());
     if (is_empty) image.bytes = store_.zeros();
-    store_.Put(page, std::move(image), changed.is_new);
+    const Writing how = defers && !changed.is_node ? Writing::kDeferrable : Writing::kInOrder;
+    store_.Put(page, std::move(image), changed.is_new, how);
   }
   changed_.clear();
   if (superblock == before_) return;

@@ -59,6 +59,10 @@ class Transaction {
   // Clears the pages, which gives their storage back. FileBytes::Write relies on their zeros.
   void Release(PageNo first, uint32_t count);
 
+  // The changed pages of files become deferred: all of them, or none if one must be in the next MTR.
+  // REQUIRES: each belonged to the same file before this operation.
+  void DeferFilePages() { defers_ = true; }
+
   // REQUIRES: ok(), and page 0 is here.
   void Commit();
 
@@ -80,6 +84,7 @@ class Transaction {
   uint64_t most_pages_;
   int error_ = 0;
   bool fetches_ = true;
+  bool defers_ = false;
   std::string damage_;
   std::unordered_map<PageNo, Changed> changed_;
 };

@@ -81,6 +81,12 @@ struct Space {
 
 enum class Renaming : uint8_t { kReplace, kKeep, kExchange };  // what of the name that is there
 
+// kDeferrable: a write that only replaces stored bytes may become durable after later changes. It stays
+// atomic, and never becomes durable before an earlier change.
+enum class Writing : uint8_t { kInOrder, kDeferrable };
+// Of an MTR or a sync. kOrdered leaves deferred writes behind.
+enum class Scope : uint8_t { kOrdered, kAll };
+
 struct WantedPage {
   PageNo page;
   uint64_t ticket = 0;

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "files/mount/caller_threads.h"
-#include "files/mount/wal_pages.h"
+#include "files/mount/postgres_files.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -57,7 +57,7 @@ struct WriteAttempt {
   WritePart part;
   std::string_view bytes;
   FileTime now;
-  const WriteThrough* write_through;
+  const FuseContext* context;
   std::shared_ptr<const std::string> kept = nullptr;
 
   void Keep() {
@@ -68,9 +68,10 @@ struct WriteAttempt {
   // The value says whether the reply must wait until the write is durable.
   Answer<bool> operator()(MountState& state) const {
     const std::string_view name = state.lookups.NameOf(part.file);
-    const int error = state.files.Write(part.file, part.offset, bytes, now).error;
+    const auto how = context->serves_postgres ? PostgresWriting(name, part) : Writing::kInOrder;
+    const int error = state.files.Write(part.file, part.offset, bytes, now, how).error;
     if (error == 0) DiscardFinishedWal(state.files, name, part);
-    return {error, write_through->CoversWrite(name, part)};
+    return {error, context->write_through.CoversWrite(name, part)};
   }
 };
 
@@ -105,7 +106,7 @@ void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t s
   }
   // Before the answer: until then the thread cannot leave its call.
   if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
-  WriteAttempt attempt{part, {bytes, size}, Now(), &ContextOf(request).write_through};
+  WriteAttempt attempt{part, {bytes, size}, Now(), &ContextOf(request)};
   const auto defer = [&]() -> WriteOrder::Resume {
     attempt.Keep();
     return [request, attempt] { ApplyWrite(request, attempt); };
@@ -117,13 +118,16 @@ void Sync(fuse_req_t request, fuse_ino_t file, int data_only, fuse_file_info*) {
   MountedFiles& files = FilesOf(request);
   const pid_t thread = fuse_req_ctx(request)->pid;
   files.Heard(CallerOf(thread, Ino(file)));
-  const auto sync = [request, &files, thread](const Answer<Done>& ready) {
-    if (!ready.ok()) return (void)fuse_reply_err(request, ready.error);
-    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread);
+  const auto prepare = [file = Ino(file), data_only](MountState& state) {
+    const int error = data_only != 0 ? 0 : state.files.KeepTime(file).error;
+    return Answer<Scope>{error, ScopeOfSync(state.lookups.NameOf(file))};
   };
-  if (data_only != 0) return sync(Answer<Done>());
+  const auto sync = [request, &files, thread](const Answer<Scope>& scope) {
+    if (!scope.ok()) return (void)fuse_reply_err(request, scope.error);
+    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread, scope.value);
+  };
   // As a read, which neither waits for room nor is refused during an unmount.
-  files.Read([file](MountState& state) { return state.files.KeepTime(Ino(file)); }, sync, thread);
+  files.Read(prepare, sync, thread);
 }
 
 // Each close(), that of a process which ends as well: its write() calls have returned.

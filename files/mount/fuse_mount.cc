@@ -160,6 +160,7 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   if (!place.absolute_links) RefuseAbsoluteLinks(operations);
   auto* context = new FuseContext(files);
   context->syncs_on_close = place.syncs_on_close;
+  context->serves_postgres = place.serves_postgres;
   context->write_through = place.write_through;
   return Mount(place, {&operations, context, RequestThreads(), RequestThreads(), &context->session},
                std::move(ended));

@@ -23,9 +23,10 @@ struct FusePlace {
   std::string folder;  // absolute, and empty
   std::string volume;  // as mount(8) shows it
   bool read_only = false;
-  bool absolute_links = true;   // see RefuseAbsoluteLinks
-  bool is_private = false;      // it vanishes with its mount namespace
-  bool syncs_on_close = false;  // close() is also an fdatasync()
+  bool absolute_links = true;    // see RefuseAbsoluteLinks
+  bool is_private = false;       // it vanishes with its mount namespace
+  bool syncs_on_close = false;   // close() is also an fdatasync()
+  bool serves_postgres = false;  // see postgres_files.h
   WriteThrough write_through = {};
 };
 

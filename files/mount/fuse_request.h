@@ -30,6 +30,7 @@ struct FuseContext {
   fuse_session* session = nullptr;
   WriteOrder write_order;
   bool syncs_on_close = false;
+  bool serves_postgres = false;
   WriteThrough write_through;
 };
 

@@ -124,6 +124,7 @@ FusePlace PlaceOf(const Flags& flags, const OwnedCommand& command) {
           .absolute_links = flags.serves.empty(),
           .is_private = flags.is_private,
           .syncs_on_close = flags.syncs_on_close,
+          .serves_postgres = flags.serves == "postgres",
           .write_through = WriteThrough(flags.serves, command.pid())};
 }
 

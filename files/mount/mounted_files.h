@@ -111,9 +111,10 @@ class MountedFiles {
                                                           std::move(attempt), std::move(reply)));
   }
 
-  // Told 0 when everything that was answered before this call is durable, or EIO.
+  // Told 0 when everything that was answered before this call is durable, or EIO. With
+  // Scope::kOrdered, deferred writes need not be.
   using Synced = std::function<void(int error)>;
-  void Sync(Synced done, pid_t thread = 0);
+  void Sync(Synced done, pid_t thread = 0, Scope scope = Scope::kAll);
   // This thread asks for something else than to write: see write_parts.h.
   void Heard(CallerId caller);
   // Answers the waiting requests of killed threads with EINTR, so that they can exit. A change that is
@@ -239,7 +240,7 @@ class MountedFiles {
   }
 
   void Postpone(std::unique_ptr<Waiting> change);
-  void StartSync(Synced done);
+  void StartSync(Synced done, Scope scope);
   void Fetch(std::vector<WantedPage> wanted, bool replaces_pages);
   void Fetched(const std::vector<WantedPage>& wanted,
                std::vector<absl::StatusOr<PageSnapshot>> read);
@@ -264,7 +265,7 @@ class MountedFiles {
   // Leaves the MTRs that Depart has made ready to Tick's thread, so that writers go on meanwhile. False
   // if a sync waits for them, or no thread can be woken.
   bool LeaveToTick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void TakeWindow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void TakeWindow(Scope scope) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OrderNext();
   // True: another MTR is to be ordered.
   bool Ordered(const absl::StatusOr<Lsn>& outcome);
@@ -293,12 +294,13 @@ class MountedFiles {
   std::deque<Taken> line_ ABSL_GUARDED_BY(mutex_);  // the first is being ordered, or held back
   size_t line_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_ordering_ ABSL_GUARDED_BY(mutex_) = false;  // somebody is in OrderNext, or called back
-  std::vector<Synced> next_syncs_ ABSL_GUARDED_BY(mutex_);  // of the window that is not taken
-  Lsn newest_ ABSL_GUARDED_BY(mutex_);                      // that was ordered here
-  std::deque<Lsn> undurable_ ABSL_GUARDED_BY(mutex_);       // ordered MTRs whose pages stay here
-  Lsn durable_ ABSL_GUARDED_BY(mutex_);                     // up to here at least
+  std::vector<Synced> next_syncs_ ABSL_GUARDED_BY(mutex_);      // of the window that is not taken
+  Scope next_scope_ ABSL_GUARDED_BY(mutex_) = Scope::kOrdered;  // the widest of those
+  Lsn newest_ ABSL_GUARDED_BY(mutex_);                          // that was ordered here
+  std::deque<Lsn> undurable_ ABSL_GUARDED_BY(mutex_);  // ordered MTRs whose pages stay here
+  Lsn durable_ ABSL_GUARDED_BY(mutex_);                // up to here at least
 
-  Instant window_since_ ABSL_GUARDED_BY(mutex_) = Instant::Never();  // Never(): it is empty
+  Instant window_since_ ABSL_GUARDED_BY(mutex_) = Instant::Never();  // Never(): nothing changed
   Instant order_again_ ABSL_GUARDED_BY(mutex_) = Instant::Never();
   Instant read_again_ ABSL_GUARDED_BY(mutex_) = Instant::Never();
   struct Unsure {

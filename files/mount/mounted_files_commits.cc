@@ -74,13 +74,13 @@ bool MountedFiles::Depart(Instant now) {
     }
     // Those who sync while an MTR is being ordered share the next one.
     const bool is_old = now >= window_since_ + options_.flush_after;
-    const bool is_due =
-        bytes >= options_.flush_bytes || (line_.empty() && (is_old || !next_syncs_.empty()));
+    const bool is_full = bytes >= options_.flush_bytes;
+    const bool is_due = is_full || (line_.empty() && (is_old || !next_syncs_.empty()));
     is_held_ = is_due && !state_.parts.AllWhole(now);
     if (is_held_) {
       WakeBy(state_.parts.deadline(now));
     } else if (is_due) {
-      TakeWindow();
+      TakeWindow(is_full || is_old ? Scope::kAll : next_scope_);
     }
   }
   if (was_held && !is_held_ && !for_room_.empty()) WakeBy(Instant());
@@ -97,13 +97,16 @@ bool MountedFiles::LeaveToTick() {
   return true;
 }
 
-void MountedFiles::TakeWindow() {
-  const size_t bytes = state_.files.changed_bytes();
+void MountedFiles::TakeWindow(Scope scope) {
   Mtr mtr(volume_->page_size());
   mtr.UseReserve();  // the budget has admitted each change
-  window_since_ = Instant::Never();
+  const size_t bytes_before = state_.files.changed_bytes();
+  const bool has_changes = state_.files.TakeChanges(mtr, scope);
+  const size_t bytes = bytes_before - state_.files.changed_bytes();
+  if (bytes == bytes_before) window_since_ = Instant::Never();
   std::vector<Synced> syncs = std::exchange(next_syncs_, {});
-  if (state_.files.TakeChanges(mtr)) {
+  next_scope_ = Scope::kOrdered;
+  if (has_changes) {
     line_.push_back({std::make_shared<const Mtr>(std::move(mtr)), bytes, std::move(syncs)});
     line_bytes_ += bytes;
   } else if (!line_.empty()) {
@@ -129,17 +132,19 @@ void MountedFiles::Heard(CallerId caller) {
   if (order) OrderNext();
 }
 
-void MountedFiles::Sync(Synced done, pid_t thread) {
+void MountedFiles::Sync(Synced done, pid_t thread, Scope scope) {
   if (thread != 0) done = syncs_.Add(thread, std::move(done));
-  if (!options_.run_sync) return StartSync(std::move(done));
+  if (!options_.run_sync) return StartSync(std::move(done), scope);
   options_.run_sync(
-      thread, [this](Synced synced) { StartSync(std::move(synced)); }, std::move(done));
+      thread, [this, scope](Synced synced) { StartSync(std::move(synced), scope); },
+      std::move(done));
 }
 
-void MountedFiles::StartSync(Synced done) {
+void MountedFiles::StartSync(Synced done, Scope scope) {
   absl::ReleasableMutexLock lock(&mutex_);
   if (!is_over_ && state_.files.changed_bytes() > 0) {
     next_syncs_.push_back(std::move(done));
+    if (scope == Scope::kAll) next_scope_ = scope;
     const bool order = Depart(Now());
     if (!state_.parts.empty()) WakeBy(Instant());  // Tick counts the calls
     lock.Release();

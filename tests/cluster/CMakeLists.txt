@@ -108,7 +108,8 @@ hexad_test_runs(cluster.upgrades.levels_test next_release)
 # The TLS handshakes of their dozens of processes need both cores.
 hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test)
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
-set_tests_properties(cluster.servers.zone_away_test PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
+set_tests_properties(cluster.servers.zone_away_test cluster.servers.postgres_crashes_test
+                     PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
 
 foreach(case lifecycle rename swap recover three_copies)
   hexad_python_test(cluster.deploy.${case} deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})

@@ -1,4 +1,4 @@
-#include "files/mount/wal_pages.h"
+#include "files/mount/postgres_files.h"
 
 #include <gtest/gtest.h>
 

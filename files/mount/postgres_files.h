@@ -1,0 +1,53 @@
+// What the mount knows about PostgreSQL's files. Each `name` is without its directory.
+//
+// A commit ships only WAL: an overwrite of a relation's page is deferred, and a sync of WAL leaves it
+// behind. That is safe, because replay redoes the change until a checkpoint has synced the relation.
+// Every other sync takes all pages, so none is left behind by pg_control either.
+//
+// The kernel's writeback cache would also save requests, but it writes back half pages (decision 0018).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "files/core/file_system.h"
+#include "files/mount/write_parts.h"
+
+namespace hexad::compute::files {
+
+inline constexpr uint32_t kPostgresPage = 8192;
+
+inline bool IsWalSegment(std::string_view name) {
+  constexpr size_t kNameLength = 24;
+  return name.size() == kNameLength &&
+         name.find_first_not_of("0123456789ABCDEF") == std::string_view::npos;
+}
+
+// Such as 16384, 16384.1 and 16384_fsm. Some files of pg_xact match too; checkpoints sync them alike.
+inline bool IsRelationFile(std::string_view name) {
+  constexpr size_t kLongestOid = 10;
+  const std::string_view oid = name.substr(0, name.find_first_of("._"));
+  return !oid.empty() && oid.size() <= kLongestOid &&
+         oid.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+// Only for a mount of `hexad postgres`: other programs are promised the order of all their writes.
+inline Writing PostgresWriting(std::string_view name, const WritePart& write) {
+  const bool is_deferrable = IsRelationFile(name) && write.IsAligned(kPostgresPage);
+  return is_deferrable ? Writing::kDeferrable : Writing::kInOrder;
+}
+
+inline Scope ScopeOfSync(std::string_view name) {
+  return IsWalSegment(name) ? Scope::kOrdered : Scope::kAll;
+}
+
+// Call after each write. It keeps WAL out of the caches: that is about half of what a server writes,
+// and its readers find it in the kernel's cache. Only the last page that was written is written again.
+inline void DiscardFinishedWal(FileSystem& files, std::string_view name, const WritePart& write) {
+  if (!IsWalSegment(name) || !write.IsAligned(kPostgresPage) || write.size == 0) return;
+  const uint64_t from = write.offset - std::min<uint64_t>(write.offset, kPostgresPage);
+  files.Discard(write.file, from, write.end() - kPostgresPage - from);
+}
+
+}  // namespace hexad::compute::files
