@@ -76,6 +76,8 @@ class SimulatedCluster:
         self.seconds, self.commits, self.faults = [], [], []
         self.epochs = [self.new_epoch(options.volume, 1, "create", None)]
         self.branches = []  # the most recently left first
+        self.snapshots = []  # oldest first
+        self.retained_t = None  # of the oldest commit that can be reached
         self.of_second = []  # the commits that were drawn since the last full second
         self.committed = 0.0
         self.workload = None  # when it started
@@ -117,7 +119,8 @@ class SimulatedCluster:
                        "address": self.served.get(name), "droppable": True} for name in clones]
 
     def history(self):
-        return {"volume": self.options.volume, "epochs": self.epochs, "branches": self.branches}
+        return {"volume": self.options.volume, "epochs": self.epochs, "branches": self.branches,
+                "snapshots": self.snapshots}
 
     def second_at(self, time):
         return next((s for s in reversed(self.seconds) if s["t"] <= time), self.seconds[0] if self.seconds else None)
@@ -246,7 +249,7 @@ class SimulatedCluster:
                 "services": self.services(), "workload": {"running": self.progress(), "refusal": None},
                 "volume": {"name": self.options.volume, "epoch": self.epoch["epoch"], "vdl": self.lsn, "mode": mode,
                            "writer": self.writer, "writer_name": "compute" if is_up else None,
-                           "engine": self.options.engine,
+                           "engine": self.options.engine, "retained_t": self.retained_t,
                            "rows": round(self.rows) if is_up else None}}
 
     def services(self):

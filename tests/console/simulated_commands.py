@@ -157,6 +157,8 @@ class Commands:
         cluster, name = self.cluster, argv[2]
         if any(e["volume"] == name for e in cluster.epochs):
             raise Refused(f"volume {argv[1]} is not cloned: there is a volume {name} already")
+        if self.snapshot(option(argv, "--at")):
+            return {"says": f"{name} cloned from {argv[1]}", "undo": ["volume", "drop", name]}
         lsn = int(option(argv, "--at") or cluster.lsn)
         then = cluster.second_of(lsn)
         if not dry_run:
@@ -185,7 +187,24 @@ class Commands:
             self.cluster.tell_history()
         return {"says": "" if dry_run else f"volume {argv[2]} is dropped"}
 
+    def snapshot(self, name):
+        return next((snapshot for snapshot in self.cluster.snapshots if snapshot["name"] == name), None)
+
+    def move_to(self, snapshot, dry_run):
+        """As for a snapshot outside the retention window: the volume gets a new timeline."""
+        cluster, undo = self.cluster, f"undo-{self.cluster.now}"
+        if not dry_run:
+            cluster.snapshots.append({"name": undo, "kind": "undo", "t": cluster.now})
+            cluster.lsn, cluster.rows, cluster.branches = 100, 0.0, []
+            start = {"volume": "", "epoch": 1, "t": snapshot["t"], "lsn": cluster.lsn}
+            cluster.epochs = [cluster.new_epoch(cluster.options.volume, 1, "clone", start)]
+            cluster.tell_history()
+        return {"says": f"returning to snapshot {snapshot['name']}", "cost": cost("it hides all commits", bad=True),
+                "undo": ["backtrack", cluster.options.volume, "--to", undo]}
+
     def backtrack(self, argv, dry_run, _force):
+        if snapshot := self.snapshot(option(argv, "--to")):
+            return self.move_to(snapshot, dry_run)
         cluster, lsn = self.cluster, int(option(argv, "--to"))
         then = cluster.second_of(lsn)
         if then is None:

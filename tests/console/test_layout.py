@@ -84,6 +84,8 @@ class Layout(page_case.PageCase):
                 cluster.advance(cluster.now + seconds * 1000)
                 commands.run(["backtrack", "main", "--to", str(cluster.second_at(cluster.now - 4000)["lsn"])], False)
             commands.run(["slow", "n2"], dry_run=False)
+            cluster.snapshots = [{"name": "long-name-" * 6, "kind": "named", "t": cluster.now - 9000}]
+            cluster.retained_t = cluster.now - 60_000
 
         repair = {"repair": {"text": "n6 gets 1 of 1 PG, 40 %.", "percent": 40}}
         self.open(change=backtrack_often, edit=lambda name, data: data | repair if name == "state" else data)

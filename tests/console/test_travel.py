@@ -2,6 +2,7 @@
 import datetime
 import unittest.mock
 
+import overlaps
 import page_case
 import stand_in
 
@@ -166,6 +167,71 @@ class Travel(page_case.PageCase):
         self.page.expect("#menu-title", "n5")
         self.page.mouse().click(lanes).perform()
         self.page.expect_hidden("#menu")
+
+
+MARKUP = "<b>old</b>"
+MARKS = """import('/chart.js').then(({axis}) => {
+  const {context, x} = axis, [times, done] = arguments;
+  const y = context.canvas.labels.find(label => label.text === 'epochs').top;
+  done(times.map(t => context.getImageData(x(t), y + 7, 1, 1).data.join() === '27,29,33,255'));
+})"""
+
+
+def add_snapshots(cluster, commands):
+    stand_in.make_eventful(cluster, commands)
+    cluster.snapshots = [{"name": MARKUP, "kind": "named", "t": cluster.now - 6 * 86_400_000},
+                         {"name": "auto-1", "kind": "automatic", "t": cluster.now - 30_000}]
+
+
+class Snapshots(page_case.PageCase):
+    expected_errors = ("willReadFrequently",)  # MARKS reads pixels
+
+    def labels(self):
+        return [label["text"] for label in self.page.run("document.getElementById('chart').labels ?? []")]
+
+    def test_marks_snapshots_and_the_real_window(self):
+        server = self.open()
+        self.page.run(overlaps.RECORD_LABELS)
+        self.page.wait("the chart is drawn", lambda: "epochs" in self.labels())
+        self.assertNotIn("not retained", self.labels())
+        self.page.expect_hidden("#snapshots")
+        with server.lock:
+            times = [server.cluster.now - age for age in (86_400_000, 20_000)]
+            server.cluster.snapshots = [{"name": f"s{t}", "kind": "named", "t": t} for t in times]
+            server.cluster.retained_t = server.cluster.now - 60_000
+            server.cluster.tell_history()
+        self.page.wait("the window's start", lambda: "not retained" in self.labels())
+        self.page.wait("one mark", lambda: self.page.driver.execute_async_script(MARKS, times) == [False, True])
+
+    def test_clones_a_snapshot_returns_to_it_and_undoes_that(self):
+        server = self.open(change=add_snapshots)
+        self.page.expect("#snapshot", f"{MARKUP} (named, 6 days ago)")
+        self.page.expect("#to-snapshot:disabled", "Backtrack")
+        self.page.run("document.getElementById('slider').focus()")
+        self.page.press("Tab", "a", "ArrowDown", "Tab", "Enter")  # in the list, A is not the key of zone a
+        self.page.expect("#said", "test cloned from main")
+        self.assertEqual(self.page.value("#command"), f"hexad clone main test --at {MARKUP}")
+
+        self.page.press("Tab", "Enter")
+        self.page.expect("#confirm", f"It returns to snapshot {MARKUP}, as of")
+        self.assertEqual(self.page.text("#confirm-command"), f"hexad backtrack main --to {MARKUP}")
+        self.page.press("y")
+        self.page.expect("#snapshot", "(undo, ")
+        self.page.wait("the new timeline", lambda: self.page.number("#epoch") == 1)
+        self.assertEqual(self.page.value("#snapshot"), MARKUP)
+
+        self.page.press(*["Shift+ArrowLeft"] * 6)  # the LSNs of that time mean other data now
+        self.page.expect("#advice", "Choose a snapshot")
+        self.page.expect("#go-back:disabled", "Backtrack here")
+        self.page.press("u")
+        self.page.expect("#confirm", "It returns to snapshot undo-")
+        self.page.press("y")
+        self.page.expect("#snapshot", "4 snapshots")
+
+        with server.lock:
+            del server.cluster.snapshots[0]
+            server.cluster.tell_history()
+        self.page.expect("#to-snapshot:disabled", "Backtrack")
 
 
 READ_TREE = """const [epochs, branches, done] = arguments;

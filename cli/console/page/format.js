@@ -40,6 +40,7 @@ export function asOf({t, lsn}) {
 export function duration(ms) {
   const seconds = Math.round(ms / 1000);
   if (seconds < 90) return count(seconds, 'second');
+  if (seconds >= 172_800) return count(Math.round(seconds / 86_400), 'day');
   return seconds < 5400 ? count(Math.round(seconds / 60), 'minute') : count(Math.round(seconds / 3600), 'hour');
 }
 

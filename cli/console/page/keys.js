@@ -80,6 +80,6 @@ document.addEventListener('keydown', event => {
     return;
   }
   if (document.querySelector('dialog[open]')) return;
-  if (document.activeElement === byId('command') && event.key !== 'Escape') return;
+  if (document.activeElement.matches('#command, select') && event.key !== 'Escape') return;
   if (takeKey(event)) event.preventDefault();
 });

@@ -14,6 +14,7 @@ export const model = {
   faults: [],
   epochs: [],
   branches: [],  // hidden ones, the most recently left first
+  snapshots: [],  // {name, kind, t}, oldest first
   ran: null,     // the last command that somebody ran
   connection: {live: false, since: Date.now(), refused: null},
 };
@@ -23,6 +24,9 @@ let offset = 0;  // the server's clock may differ from the browser's, as through
 export const serverNow = () => Date.now() + offset;
 export const mayAct = () => Boolean(model.hello) && !model.hello.look && model.connection.live;
 export const volumeNamed = name => model.volumes.find(volume => volume.name === name);
+
+// The end of the last second whose LSN may be of an earlier timeline. A change of timeline leaves an undo snapshot.
+export const replacedAt = () => (model.snapshots.findLast(({kind}) => kind === 'undo')?.t ?? 0) + 1000;
 
 // The name of a writer that does not report its commits, such as a bench.
 export const otherWriter = state => (state?.volume.unreported ? state.volume.writer_name : null);
@@ -64,6 +68,7 @@ const handlers = {
   history(history) {
     model.epochs = history.epochs;
     model.branches = history.branches;
+    model.snapshots = history.snapshots;
   },
   ran(ran) {
     const isEcho = `${ran.argv} ${ran.says}` === `${model.ran?.argv} ${model.ran?.says}`;  // of this page's own command

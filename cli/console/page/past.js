@@ -1,7 +1,7 @@
 // What the probe query found at the chosen moment, and the two ways to use that moment: a clone or a backtrack.
 import {byId, make, setClass, setText} from './dom.js';
 import {clock, count, isKnown, number} from './format.js';
-import {mayAct, model} from './model.js';
+import {mayAct, model, replacedAt} from './model.js';
 import {changed, drawOn} from './redraw.js';
 import {secondAt} from './series.js';
 import {lookAt} from './server.js';
@@ -40,9 +40,10 @@ export function moment() {
   const last = model.seconds.at(-1);
   const volume = model.state?.volume;
   if (at === null) return {t: null, lsn: volume?.vdl ?? null, rows: volume?.rows ?? last?.rows ?? null, error: null};
+  const second = secondAt(model.seconds, at);
+  if (second?.t < replacedAt()) return {error: 'The volume’s data was replaced since. Choose a snapshot.'};
   if (asked === at) return found;
   // Only the server knows whether a backtrack has changed the state in an idle second.
-  const second = secondAt(model.seconds, at);
   return {rows: null, error: null, ...second, lsn: second?.commits > 0 ? second.lsn : null, t: at};
 }
 

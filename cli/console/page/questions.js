@@ -19,11 +19,13 @@ function backtrackQuestion(argv, {chosen, isUndo, dryRun}) {
   const {engine, rows} = model.state?.volume ?? {};
   const target = /^\d+$/.test(to) ? `LSN\xa0${number(Number(to))}` : to;
   const branch = currentTree().branches.find(({lastLsn}) => String(lastLsn) === to);
+  const snapshot = model.snapshots.find(({name}) => name === to);
   const ending = isKnown(branch?.end) ? `${asOf({t: branch.end})} (${target})` : `that ends at ${target}`;
   return {
     title: `${isUndo ? 'Undo the backtrack of' : 'Backtrack'} volume ${model.hello.volume}?`,
     lines: [
       chosen ? `It is rewound to ${clock(chosen.t)}, ${duration(serverNow() - chosen.t)} ago (${target}).`
+        : snapshot ? `It returns to snapshot ${to}, ${asOf(snapshot)}.`
         : branch ? `It returns to the branch ${ending}.` : `It is rewound to ${target}.`,
       sentence(dryRun.cost?.text),
       isKnown(chosen?.rows) && isKnown(rows)
@@ -34,7 +36,9 @@ function backtrackQuestion(argv, {chosen, isUndo, dryRun}) {
       engine && (engine === 'postgres'
         ? 'Replication slots are dropped and subscriptions are disabled. Undo does not restore them.'
         : 'It stops replicating from other servers, and its own replicas need a new copy of the data.'),
-      'Newer commits are hidden, not deleted. Undo brings them back until the volume’s retention expires.',
+      snapshot ? 'Undo restores the current state. If the snapshot is outside the retention window, '
+          + 'only snapshots remain of the history.'
+        : 'Newer commits are hidden, not deleted. Undo brings them back until the volume’s retention expires.',
     ],
     yes: isUndo ? 'Undo' : 'Backtrack',
   };

@@ -3,7 +3,7 @@
 import {fill, write} from './canvas.js';
 import {readTree} from './epoch_tree.js';
 import {isKnown, number, span} from './format.js';
-import {model} from './model.js';
+import {model, replacedAt} from './model.js';
 import {drawOn} from './redraw.js';
 import {colors, fonts} from './theme.js';
 
@@ -125,6 +125,18 @@ function drawClone(axis, clone, yOf, labels) {
   labels.push([shorten(context, clone.volume, axis.gutter), right + 8, y + 4, {color: 'clone', weight: 600}]);
 }
 
+// Marks the snapshots, and fades the line where no commit can be reached.
+function drawReach({context, from, left, x}, line, labels) {
+  const oldest = Math.max(model.state?.volume.retained_t ?? 0, replacedAt());
+  if (oldest > from) {
+    fill(context, 'soft', left, line - 2, x(oldest) - left, 4);
+    if (x(oldest) > left + 80) labels.push(['not retained', left, line + 15, {}]);
+  }
+  for (const {t} of model.snapshots) {
+    if (t > from) fill(context, 'ink', x(t) - 1, line - 6, 3, 12);
+  }
+}
+
 // `axis`: {context, from, left, right, gutter, x: time to pixels, within left and right}.
 export function drawTree(axis, top, height) {
   const {context, left, right} = axis;
@@ -142,6 +154,7 @@ export function drawTree(axis, top, height) {
   for (const clone of tree.clones.filter(isShown)) drawClone(axis, clone, yOf, labels);
   for (const branch of tree.branches.filter(isShown)) drawBranch(axis, branch, yOf, labels);
   drawEpochs(axis, line, labels);
+  drawReach(axis, line, labels);
   write(context, 'epochs', 0, line + 4);
   const name = shorten(context, model.hello?.volume ?? '', axis.gutter);
   labels.push([name, right + 8, line + 4, {color: 'ok', weight: 600}]);
