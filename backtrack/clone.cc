@@ -309,6 +309,7 @@ void Clone::Plan(quorum::CommitPoint fork, const std::vector<Lsn>& tails) {
   clone_->timeline = options_.timeline;
   clone_->name = options_.name;
   clone_->geometry_epoch = GeometryEpoch(parent_.geometry_epoch.value() + 1);
+  clone_->retention = options_.retention.value_or(parent_.retention);
   clone_->retained_from = fork.lsn;
   clone_->written_in = EpochId::Root();
   clone_->replication = {};

@@ -49,7 +49,8 @@ struct CloneOptions {
   // The fork may lie below R. Only for a caller that has seen the GC floor of every copy. The clone
   // replaces its parent, and so keeps its role; any other clone is a primary.
   bool ignore_retention = false;
-  uint64_t seed = 1;  // of the polls' numbers
+  std::optional<quorum::Retention> retention = {};  // default: the parent's
+  uint64_t seed = 1;                                // of the polls' numbers
   Duration answer_grace = Duration::Millis(30);
   Duration retry_after = Duration::Millis(400);
   // Then it fails. A pin whose name nobody registered may be removed by others a minute after it

@@ -1,7 +1,7 @@
 # The hexad command.
 hexad_library(hexad_cli
               DIRECTORIES . verbs verify bench bench/sweep demo console console/sessions console/volumes hosts jobs
-                          replicas backup mirror status syntax faults chaos servers branches dynamodb guards
+                          replicas backup mirror status syntax faults chaos servers branches dynamodb guards history snapshots
               SOURCES sqlite/file_server.cc sqlite/read_lease.cc
               LINK hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11 PkgConfig::libpq
                    PkgConfig::mariadb civetweb::civetweb absl::str_format SQLite::SQLite3 ZLIB::ZLIB

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/past.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
@@ -38,6 +39,8 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
     RETURN_IF_ERROR(control::CheckPrimary(launcher.cluster(), spec.volume));
     return spec;
   }
+  std::string at = when;
+  RETURN_IF_ERROR(ResolveSnapshot(launcher.cluster(), spec.volume, at));
   if (absl::EqualsIgnoreCase(when, "now")) {
     absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);
     if (absl::IsCancelled(flushed)) return flushed;
@@ -45,7 +48,7 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
     if (!flushed.ok()) WarnOfUnflushedWrites(flushed.message());
   }
   ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), spec.volume));
-  const auto read_point = ReadPointOf(view, when);
+  const auto read_point = ReadPointOf(view, at);
   if (process::ExitCodeOf(read_point.status()) == process::ExitCode::kUsage) {
     return read_point.status();
   }

@@ -8,8 +8,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/target.h"
+#include "control/snapshots.h"
 #include "control/status/slack.h"
+#include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "process/messages/explain.h"
 
@@ -29,6 +32,15 @@ bool Holds(const Steps& steps, uint64_t end, uint64_t lsn) {
 
 absl::Status OutOfRange(control::VolumeView& view, const std::string& why) {
   return absl::OutOfRangeError(absl::StrCat(why, "; ", RangeText(view)));
+}
+
+// The error stands without the snapshots if they cannot be listed.
+absl::Status Expired(control::VolumeView& view, const std::string& why, int64_t time_us) {
+  const auto volume = control::FindVolume(view.cluster(), view.state().name());
+  const auto snapshots =
+      volume.ok() ? control::SnapshotsOf(view.cluster(), volume->id()) : volume.status();
+  return absl::OutOfRangeError(absl::StrCat(
+      why, "; ", RangeText(view), snapshots.ok() ? NearestSnapshotsText(*snapshots, time_us) : ""));
 }
 
 absl::Status OnBranch(control::VolumeView& view, const std::string& place, uint64_t lsn) {
@@ -52,7 +64,8 @@ absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
   }
   if (branch != nullptr && of == PastOf::kHead) return OnBranch(view, place, lsn);
   if (lsn < state.history().retained_from()) {
-    return OutOfRange(view, absl::StrCat(place, " is older than what is retained"));
+    return Expired(view, absl::StrCat(place, " is older than what is retained"),
+                   OldestCommit(view).time_us());
   }
   return absl::OkStatus();
 }
@@ -130,12 +143,15 @@ absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
     if (BranchWith(view.state(), target.lsn()) != nullptr) return absl::OkStatus();
   }
   const auto found = LocateTarget(view, target, text);
+  if (absl::IsOutOfRange(found.status()) && target.has_time_us())
+    return Expired(view, absl::StrCat(text, " is older than what is retained"), target.time_us());
   if (!found.ok()) return found.status();
   if (!found->has_before()) {
-    return OutOfRange(view, absl::StrCat("no commit is known at or before ", text));
+    return Expired(view, absl::StrCat("no commit is known at or before ", text), target.time_us());
   }
   if (found->before().lsn() < view.state().history().retained_from()) {
-    return OutOfRange(view, absl::StrCat(text, " is older than what is retained"));
+    return Expired(view, absl::StrCat(text, " is older than what is retained"),
+                   target.has_lsn() ? found->before().time_us() : target.time_us());
   }
   const uint64_t lsn = found->before().lsn();
   if (of == PastOf::kHead && BranchWith(view.state(), lsn) != nullptr) {
@@ -159,6 +175,8 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterStatus& cluster) {
     volume.retained_from = oldest.lsn();
     volume.retained_time_us = oldest.time_us();
     volume.retention_window_ms = view->state().history().retention_window_ms();
+    volume.retained_log_limit = control::LogLimitOf(view->state().history());
+    volume.is_log_limited = view->state().history().is_log_limited();
   }
 }
 

@@ -116,11 +116,23 @@ std::vector<std::string> WhatIsAsked(int argc, char** argv) {
   return asked;
 }
 
+// `hexad snapshot shop NAME` is `hexad snapshot create shop NAME`.
+std::vector<std::string> WithImpliedSubcommand(std::vector<std::string> words,
+                                               const std::vector<std::string>& asked) {
+  constexpr std::array kExplicit = {"create", "list", "drop", "--help", "-h"};
+  if (asked.size() < 2 || asked[0] != "snapshot" || std::ranges::count(kExplicit, asked[1]) > 0)
+    return words;
+  auto verb = words.begin();
+  while (*verb != "snapshot") verb += *verb == "--dir" ? 2 : 1;
+  words.insert(std::next(verb), "create");
+  return words;
+}
+
 // `hexad help clone` is `hexad clone --help`, and `hexad version` is `hexad --version`.
 std::vector<std::string> WordsToParse(int argc, char** argv) {
   std::vector<std::string> asked = WhatIsAsked(argc, argv);
   if (asked.empty() || (asked[0] != "help" && asked[0] != "version")) {
-    return {argv + 1, argv + argc};
+    return WithImpliedSubcommand({argv + 1, argv + argc}, asked);
   }
   asked.push_back("--" + asked[0]);
   asked.erase(asked.begin());

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/branches/policy_text.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/jobs/job_text.h"
 #include "cli/replicas/replica_text.h"
 #include "cli/status/page_reads.h"
@@ -220,6 +221,9 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterStatus& 
       {"can_go_back_to", volume.retained_from == 0 ? Json(nullptr) : Json(volume.retained_from)},
       {"can_go_back_to_time",
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},
+      {"log_limit_bytes", volume.retained_log_limit},
+      {"log_limited", volume.is_log_limited},
+      {"snapshots", SnapshotsJson(volume.snapshots)},
       {"leases", leases},
       {"sql", TextOrNull(volume.sql)},
       {"dynamodb", volume.tables ? TablesJson(*volume.tables) : Json(nullptr)},
@@ -312,6 +316,7 @@ Json StatusJson(const control::ClusterStatus& cluster) {
           {"can_lose", {{"write", ToJson(slack.write)}, {"read", ToJson(slack.read)}}},
           {"unhealthy_copies", ToJson(cluster.unhealthy)},
           {"orphans", ToJson(cluster.health.orphans)},
+          {"dropped_volumes", DroppedVolumesJson(cluster)},
           {"pending_drops", ToJson(cluster.health.dropped)},
           {"repair_waits", ToJson(cluster.waits)},
           {"version", proto::ThisRelease().version},

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/replicas/replica_text.h"
@@ -353,8 +354,12 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
     oldest.set_time_us(volume.retained_time_us);
     out << (volume.may_be_primary() ? "  Can backtrack to " : "  Can be read back to ")
         << CommitText(oldest) << ".";
-    if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
-      const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
+    const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
+    if (volume.is_log_limited && age_ms < volume.retention_window_ms) {
+      out << "  The log limit of " << SizeText(volume.retained_log_limit)
+          << " has shortened that to " << Roughly(age_ms) << ", from "
+          << Roughly(volume.retention_window_ms) << ".";
+    } else if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
       const int64_t left_ms = volume.retention_window_ms - age_ms;
       if (left_ms > 0) {
         out << "  History starts to expire in " << Roughly(left_ms) << ", or at "
@@ -374,6 +379,12 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
         << Seconds(static_cast<double>(last_ms) / 1000) << " at most.";
   }
   if (volume.retained_from != 0 || !volume.leases.empty()) out << "\n";
+  if (!volume.snapshots.empty()) {
+    out << "  " << Count(volume.snapshots.size(), "snapshot") << ", back to "
+        << SnapshotText(volume.snapshots.front()) << ".\n";
+  }
+  if (volume.policy.max_bytes != 0)
+    out << "  Its size is limited to " << SizeText(volume.policy.max_bytes) << ".\n";
   if (!volume.held_by.empty()) {
     out << "  Old versions are held by " << absl::StrJoin(volume.held_by, ", ") << ".\n";
   }
@@ -397,6 +408,7 @@ void PrintStatus(const control::ClusterStatus& cluster, const StatusText& how,
     PrintVolume(volume, cluster, how.colour, out);
     PrintReplicas(volume, how.colour, out);
   }
+  PrintDroppedVolumes(cluster, out);
   PrintJobs(cluster.jobs, out);
   for (const process::Problem& problem :
        control::FindProblems(cluster, control::Topic::kServices)) {

@@ -19,10 +19,10 @@ using process::WrongUsage;
 absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us) {
   const auto place = compute::PlaceFromText(text, now_us);
   if (!place.ok()) {
-    return WrongUsage(
-        {absl::StrCat("'", text, "' is not an LSN or a time"),
-         "expected an LSN, a timestamp (UTC unless it has a zone), now, or a relative time",
-         "12,345   2026-01-31 12:00   now   -30s   -1d"});
+    return WrongUsage({absl::StrCat("'", text, "' is not an LSN or a time"),
+                       "expected an LSN, a timestamp (UTC unless it has a zone), now, a relative "
+                       "time, or a snapshot that exists",
+                       "12,345   2026-01-31 12:00   now   -30s   -1d"});
   }
   v1::Target target;
   if (const Lsn* lsn = std::get_if<Lsn>(&*place)) {
@@ -72,6 +72,17 @@ absl::StatusOr<uint64_t> ParseLogSize(const std::string& text) {
   return WrongUsage({absl::StrCat("the log size '", text, "' needs a unit"),
                      "a bare number is bytes, and so little log would discard the history",
                      "512MiB   4GiB"});
+}
+
+absl::StatusOr<std::optional<uint64_t>> ParseMaxSize(const std::string& text) {
+  constexpr uint64_t kLeastBytes = uint64_t{1} << 20;
+  constexpr uint64_t kMostBytes = uint64_t{1} << 50;
+  if (text.empty()) return std::nullopt;
+  if (text == "none") return std::optional<uint64_t>(0);
+  const std::optional<uint64_t> bytes = process::ParseByteSize(text);
+  if (bytes >= kLeastBytes && bytes <= kMostBytes) return bytes;
+  return WrongUsage({absl::StrCat("--max-size cannot be '", text, "'"),
+                     "it is a size from 1 MiB to 1 PiB, or none", "500MiB   10GiB   none"});
 }
 
 absl::StatusOr<int64_t> ParseRetentionWindow(const std::string& text) {

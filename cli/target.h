@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -24,6 +25,9 @@ absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text);  // 1s to 720
 // as a window, even 0, and one under 1 MiB as a size.
 absl::StatusOr<int64_t> ParseRetentionWindow(const std::string& text);
 absl::StatusOr<uint64_t> ParseLogSize(const std::string& text);
+
+// Of --max-size. Nothing for an empty text, and 0 for "none".
+absl::StatusOr<std::optional<uint64_t>> ParseMaxSize(const std::string& text);
 
 // "LSN 12,345 (2026-01-31T12:00:00.123456Z)"; without a time if there is none.
 std::string CommitText(const v1::Commit& commit);

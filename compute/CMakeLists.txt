@@ -1,7 +1,7 @@
 # Ring 0.
 hexad_library(hexad_compute_core DIRECTORIES core core/deltas core/reads cache/core failover/core follow/core repair/core
                           replica/core
-              LINK hexad_backtrack absl::btree)
+              LINK hexad_backtrack absl::btree absl::civil_time)
 
 # compute/engine.h, registers and repairs. They reach the nodes through ports alone, so the simulator runs them too.
 hexad_library(hexad_compute_engine DIRECTORIES repair

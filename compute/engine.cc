@@ -34,4 +34,15 @@ std::string_view StateOf(const quorum::PgDescription::MemberState& segment) {
   return segment.lagging ? "lagging" : "up";
 }
 
+std::optional<Duration> VolumeStatus::ShortenedWindow() const {
+  if (manifest.marks.empty() || manifest.marks.front().lsn != manifest.retained_from)
+    return std::nullopt;
+  const quorum::RetentionMark& oldest = manifest.marks.front();
+  const quorum::RetentionMark& newest = manifest.marks.back();
+  const Duration window = Duration::Micros(newest.time.value() - oldest.time.value());
+  const bool is_limited = window.millis() < manifest.retention.window_ms &&
+                          newest.log_bytes - oldest.log_bytes >= log_limit_bytes;
+  return is_limited ? std::optional(window) : std::nullopt;
+}
+
 }  // namespace hexad::compute

@@ -135,6 +135,11 @@ struct VolumeStatus {
   // Of a read-only handle: its last poll could not confirm the commits between `vdl` and this LSN,
   // which may have been acknowledged. None(): there are none, or Freshness::kAnnounced did not look.
   Lsn unconfirmed_to = {};
+  uint64_t log_limit_bytes = 0;  // in force now: a writer's automatic limit follows the disks
+
+  // Nothing unless that limit, and not age, has moved the retention floor. Then it is how far the
+  // retained commits reach back from the newest.
+  std::optional<Duration> ShortenedWindow() const;
 };
 
 // Counted since the volume was opened by this process.
@@ -328,6 +333,8 @@ struct CreateOptions {
   uint32_t of = 6;
   quorum::Retention retention = {};
   quorum::ReplicationState replication = {};
+  int64_t snapshots_ms = 0;  // these two are as in VolumePolicy
+  uint64_t max_bytes = 0;
 };
 
 struct VolumeEntry {
@@ -364,6 +371,16 @@ struct CloneSpec {
   // A VDL of the parent that the caller knows of, which the nodes then need not confirm.
   Lsn at_least;
   VolumeId id = {};  // for a reset, or for settings that were stored first; default: a new one
+  // For a snapshot, a move and an undrop (docs/internals/forks.md). The clone is then no branch, and gets this
+  // policy. With `moved_from`, it takes the name from that timeline, whose writer must have stopped.
+  std::optional<VolumePolicy> policy = {};
+  std::optional<quorum::Retention> retention = {};  // default: the parent's
+};
+
+// As the nodes that respond report it.
+struct ClusterCondition {
+  uint32_t level = 0;
+  bool is_disk_scarce = false;  // snapshots give way (quorum::DiskSpace::is_scarce)
 };
 
 struct ClonedVolume {
@@ -393,6 +410,11 @@ class Cluster {
   virtual absl::StatusOr<int> DropOrphanClones() = 0;
   virtual absl::StatusOr<VolumeEntry> Find(const std::string& name) = 0;  // NOT_FOUND
   virtual absl::StatusOr<std::vector<VolumeEntry>> List() = 0;            // by name
+  // List omits these. Each has `policy.snapshot`.
+  virtual absl::StatusOr<std::vector<VolumeEntry>> ListSnapshots() {
+    return std::vector<VolumeEntry>();
+  }
+  virtual ClusterCondition Condition() { return {}; }
   // Frees the name and deletes the data; nodes that are down delete theirs when a repairer next sees
   // them. Unless `force`: FAILED_PRECONDITION while a writer is heard, and UNAVAILABLE if too few
   // nodes answer to tell. PERMISSION_DENIED if it is protected.

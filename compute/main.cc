@@ -69,6 +69,7 @@ struct Flags {
   std::vector<std::string> volumes;
   uint32_t repair_after_ms = static_cast<uint32_t>(RepairOptions().repair_after.millis());
   bool no_repair = false;
+  uint32_t snapshot_period_ms = static_cast<uint32_t>(kSnapshotPeriod.millis());
   bool shared_topology = false;
   std::string computes;
   bool standby = false;
@@ -232,7 +233,8 @@ std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
   if (flags.no_repair) return nullptr;
   const RepairOptions options{.repair_after = Duration::Millis(flags.repair_after_ms)};
   return std::make_unique<RepairThread>(nodes, options, RepairMetrics(server),
-                                        flags.shared_topology);
+                                        flags.shared_topology,
+                                        Duration::Millis(flags.snapshot_period_ms));
 }
 
 absl::Status CheckComputesFile(const Flags& flags) {
@@ -396,6 +398,11 @@ int main(int argc, char** argv) {
       ->transform(hexad::compute::AsMillis())
       ->check(CLI::PositiveNumber)
       ->option_text("DURATION");
+  app.add_option("--snapshot-period", flags.snapshot_period_ms,
+                 "For tests: time between automatic snapshots (default: 10min)")
+      ->transform(hexad::compute::AsMillis())
+      ->check(CLI::Range(uint32_t{1'000}, uint32_t{600'000}))
+      ->envname("HEXAD_SNAPSHOT_PERIOD");
   app.add_flag("--no-repair", flags.no_repair, "Do not run repairs in this process");
   app.add_flag("--shared-topology", flags.shared_topology,
                "All nodes have a copy of this cluster file; suspend repairs if most have another");

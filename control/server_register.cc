@@ -61,6 +61,8 @@ ShardSpec DecodeShardSpec(const v1::ServerValue::Shard& wire) {
           .restored_at = wire.restored_at()};
 }
 
+}  // namespace
+
 std::string EncodeServerSpec(const ServerSpec& spec) {
   v1::ServerValue wire;
   wire.set_generation(spec.generation);
@@ -118,8 +120,6 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
   if (parsed && spec.IsValid()) return spec;
   return absl::DataLossError("the register " + key + " is damaged");
 }
-
-}  // namespace
 
 absl::StatusOr<std::map<std::string, ServerSpec>> ListServerSpecs(
     std::shared_ptr<compute::NodeCalls> nodes, Duration timeout) {

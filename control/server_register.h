@@ -15,6 +15,11 @@
 
 namespace hexad::control {
 
+std::string EncodeServerSpec(const ServerSpec& spec);
+// Of the register `key`. NOT_FOUND if it is empty; DATA_LOSS.
+absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
+                                            const absl::StatusOr<std::string>& value);
+
 // By volume, without damaged ones. It may show a value that is not decided yet.
 absl::StatusOr<std::map<std::string, ServerSpec>> ListServerSpecs(
     std::shared_ptr<compute::NodeCalls> nodes, Duration timeout);

@@ -151,9 +151,11 @@ absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
   const bool has_files =
       flush.vdl.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
   const bool by_compute = !has_files && cluster.WriterState() == ProcessState::kUp;
+  v1::CloneVolumeRequest of_source = request;
+  if (!request.snapshot().empty()) of_source.set_volume(request.snapshot());
   ASSIGN_OR_RETURN(auto answer, by_compute
-                                    ? cluster.client().CloneVolume(request, kClone)
-                                    : CloneHere(cluster, request, flush.vdl.value_or(Lsn())));
+                                    ? cluster.client().CloneVolume(of_source, kClone)
+                                    : CloneHere(cluster, of_source, flush.vdl.value_or(Lsn())));
   CloneResult clone{std::move(answer), has_files};
   if (!request.has_target() && (has_files || !flush.skipped.empty()))
     clone.flush = std::move(flush);

@@ -22,6 +22,11 @@ enum class Histories : uint8_t { kLeaveOut, kTell };
 absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std::string& volume,
                                               Histories histories = Histories::kLeaveOut);
 
+// In force now. Older writers report only the setting.
+inline uint64_t LogLimitOf(const v1::History& history) {
+  return history.log_limit_bytes() != 0 ? history.log_limit_bytes() : history.retention_log_bytes();
+}
+
 // What the engine calls it.
 backtrack::ForkTarget TargetOf(const v1::Target& target);
 
@@ -37,6 +42,7 @@ class VolumeView {
   // The newest commit, which is at or after every one that was acknowledged before Of. UNAVAILABLE,
   // with --at as the way out, if the writer has died and too few nodes respond to confirm it.
   absl::StatusOr<Lsn> ConfirmNewest();
+  const Cluster& cluster() const { return cluster_; }
   // The default if the compute writes the volume.
   quorum::ReplicationState replication() const;
   // ClockOffsetUs (node_clocks.h), measured at the first call.

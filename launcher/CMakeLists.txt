@@ -2,7 +2,7 @@
 hexad_library(hexad_launcher
               DIRECTORIES . dynamodb machine replicas repair recovery hosts jobs runner servers servers/endpoint
                           servers/clones servers/hosts servers/options servers/replicas
-                          servers/shards users
+                          servers/shards snapshots users
               LINK hexad_control hexad_recovery hexad_process hexad_program_tls hexad_faults hexad_endpoint hexad_files
                    hexad_replication_io hexad_servers hexad_dynamodb_wire)
 hexad_embed(hexad_launcher machine launcher/machine/restart_loop.h hexad::launcher)

@@ -1,15 +1,20 @@
 #include "launcher/time_travel.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/volume_policy.h"
+#include "control/volume_view.h"
+#include "launcher/look.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "proto/release.h"
 #include "servers/hosts/mount_flush.h"
 #include "servers/reports/server_wait.h"
 
@@ -73,6 +78,36 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   absl::StrAppend(&story.next, "; if the server keeps restarting, stop it first: ",
                   process::Command({server->engine, volume, "--stop"}));
   return process::Failed(set.code(), story);
+}
+
+absl::Status RequireSnapshotLevel(const Launcher& launcher, const std::string& what) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  if (engine->Condition().level >= proto::kSnapshotLevel) return absl::OkStatus();
+  return process::Failed(absl::StatusCode::kFailedPrecondition,
+                         {what + " needs the cluster's upgrade to be finished", "",
+                          process::Command({"upgrade", "--finish"})});
+}
+
+absl::Status SetSizeLimit(Launcher& launcher, const std::string& volume, uint64_t bytes) {
+  RETURN_IF_ERROR(RequireSnapshotLevel(launcher, "--max-size"));
+  ASSIGN_OR_RETURN(const auto entry, control::FindVolume(launcher.cluster(), volume));
+  const control::ClusterStatus cluster = CollectStatus(launcher);
+  const auto own = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
+  if (own == cluster.volumes.end()) return UnknownVolume(volume);
+  const auto parent =
+      std::ranges::find(cluster.volumes, entry.policy.parent, &control::VolumePicture::name);
+  const uint64_t inherited = (parent == cluster.volumes.end() ? own : parent)->pages_seen;
+  RETURN_IF_ERROR(
+      control::ChangeVolumePolicy(launcher.cluster(), entry, [&](compute::VolumePolicy& policy) {
+        if (policy.is_branch() && policy.inherited_pages == 0) policy.inherited_pages = inherited;
+        policy.max_bytes = bytes;
+      }));
+  if (own->writer.empty()) return absl::OkStatus();
+  // A writer reads the limit again when its retention is set.
+  ASSIGN_OR_RETURN(const auto view, control::VolumeView::Of(launcher.cluster(), volume));
+  const v1::History& history = view.state().history();
+  return SetRetention(launcher, volume,
+                      {history.retention_window_ms(), history.retention_log_bytes()});
 }
 
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,

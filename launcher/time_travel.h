@@ -18,6 +18,11 @@ void PauseExpiry(Launcher& launcher, const std::string& volume);
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention);
 
+// FAILED_PRECONDITION while the cluster may run a release without snapshots and size limits.
+absl::Status RequireSnapshotLevel(const Launcher& launcher, const std::string& what);
+// 0: no limit. It reaches a running writer too.
+absl::Status SetSizeLimit(Launcher& launcher, const std::string& volume, uint64_t bytes);
+
 // Records the clone, unless it holds files.
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
                                                  const v1::CloneVolumeRequest& request);

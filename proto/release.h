@@ -14,6 +14,8 @@ namespace hexad::proto {
 
 // An older client would take a stale disk's value for a register that the others have deleted.
 inline constexpr uint32_t kRegisterCompactionLevel = 4;
+// An older compute would write to a snapshot, and drop the clone that a name is about to move to.
+inline constexpr uint32_t kSnapshotLevel = 4;
 
 struct Release {
   const char* version;

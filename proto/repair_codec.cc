@@ -224,6 +224,7 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
   if (!voters.ok()) return voters.status();
   report.voters = *std::move(voters);
   report.disk_full = wire.disk_full();
+  report.space = {wire.free_share_bytes(), wire.reserve_share_bytes()};
   report.corrupts_writes = wire.corrupts_writes();
   report.quarantined = wire.quarantined();
   if (wire.has_rollback()) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "quorum/base/disk_space.h"
 #include "quorum/base/instant.h"
 #include "quorum/copy_report.h"
 #include "quorum/messages.h"
@@ -76,7 +77,8 @@ struct DiskReport {
   std::optional<Rollback> rollback = {};
   bool corrupts_writes = false;  // found by a fill; kept until the process ends
   RegisterFloors floors = {};
-  uint32_t level = 0;  // of the cluster (proto/release.h); the node's host fills it in
+  uint32_t level = 0;    // of the cluster (proto/release.h); the node's host fills it in
+  DiskSpace space = {};  // likewise
 };
 
 // --- orders --------------------------------------------------------------------------------------

@@ -48,7 +48,8 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
   bench->cluster_ = *std::move(cluster);
   absl::Status usable = force ? control::RefuseIfProtected(launcher.cluster(), name)
                               : CheckBenchVolume(launcher, *bench->cluster_, name);
-  if (usable.ok()) usable = launcher::EnsureVolume(launcher, *bench->cluster_, name);
+  if (usable.ok())
+    usable = launcher::EnsureVolume(launcher, *bench->cluster_, name, {.snapshots_ms = -1});
   if (!usable.ok()) return CannotWrite(launcher, name, usable);
   options.open_timeout = kOpenTimeout;
   const auto begin = std::chrono::steady_clock::now();

@@ -53,7 +53,8 @@ class DeepClone {
 
  private:
   absl::StatusOr<DeepReads> MakeAndRead() {
-    absl::Status done = launcher::EnsureVolume(launcher_, *cluster_, NameOf(0));
+    absl::Status done =
+        launcher::EnsureVolume(launcher_, *cluster_, NameOf(0), {.snapshots_ms = -1});
     for (int level = 0; level <= kLevels && done.ok(); ++level) done = MakeLevel(level);
     if (done.ok()) done = AwaitCoalesced();
     if (!done.ok()) return done;

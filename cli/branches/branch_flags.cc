@@ -50,6 +50,8 @@ void AddBranchFlags(CLI::App& clone, BranchFlags& flags) {
       ->type_name("DURATION|never");
   clone.add_option("--init-sql", flags.init_sql, "Run this file before the first client connects")
       ->type_name("FILE");
+  clone.add_option("--max-size", flags.max_size, "How much the clone may grow, such as 10GiB")
+      ->type_name("SIZE|none");
   clone.add_flag("--serve", flags.serve,
                  "Start its server with the parent's settings, which the next options override");
   AddEndpointFlags(clone, "postgres", flags.endpoint);
@@ -82,6 +84,7 @@ absl::StatusOr<launcher::BranchRequest> ParseBranchFlags(const std::string& pare
           {"a branch expires only while it is paused", "", "omit --pause-after"});
     request.expire_ms = absl::ToInt64Milliseconds(period);
   }
+  ASSIGN_OR_RETURN(request.max_bytes, ParseMaxSize(flags.max_size));
   if (!flags.init_sql.empty()) {
     ASSIGN_OR_RETURN(request.own.init_sql, ReadInitSql(flags.init_sql));
   }

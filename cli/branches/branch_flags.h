@@ -14,6 +14,7 @@ struct BranchFlags {
   bool reset = false;
   bool serve = false;
   std::string expire;
+  std::string max_size;
   std::string init_sql;  // a path
   EndpointFlags endpoint;
   servers::GuardOverrides overrides;

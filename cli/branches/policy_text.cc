@@ -53,7 +53,9 @@ nlohmann::ordered_json PolicyJson(const compute::VolumePolicy& policy) {
   return {{"protected", policy.is_protected},
           {"created_ms", policy.created_ms > 0 ? Json(policy.created_ms) : Json()},
           {"used_ms", expires ? Json(policy.used_ms) : Json()},
-          {"expire_ms", expires ? Json(policy.expire_ms) : Json()}};
+          {"expire_ms", expires ? Json(policy.expire_ms) : Json()},
+          {"snapshots_ms", policy.AutomaticSnapshotsMs()},
+          {"max_bytes", policy.max_bytes > 0 ? Json(policy.max_bytes) : Json()}};
 }
 
 }  // namespace hexad::cli

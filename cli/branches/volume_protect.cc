@@ -3,9 +3,11 @@
 #include <CLI/App.hpp>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "cli/servers/groups.h"
+#include "control/snapshots.h"
 #include "control/volume_policy.h"
 #include "launcher/plan_cluster.h"
 #include "process/status_macros.h"
@@ -18,9 +20,12 @@ absl::Status SetProtection(const Session& session, const std::string& name, bool
   RETURN_IF_ERROR(launcher::CheckVolumeName(name));
   ASSIGN_OR_RETURN(const launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), name));
-  RETURN_IF_ERROR(control::ChangeVolumePolicy(
-      launcher.cluster(), volume,
-      [&](compute::VolumePolicy& policy) { policy.is_protected = is_protected; }));
+  const compute::VolumeEvent event = control::EventNow(is_protected ? "protect" : "unprotect");
+  RETURN_IF_ERROR(
+      control::ChangeVolumePolicy(launcher.cluster(), volume, [&](compute::VolumePolicy& policy) {
+        if (std::exchange(policy.is_protected, is_protected) != is_protected)
+          policy.AddEvent(event);
+      }));
   if (session.json) session.Print({{"name", name}, {"protected", is_protected}});
   session.Say(absl::StrCat(
       "volume ", name,

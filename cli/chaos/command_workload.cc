@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/chaos/workload.h"
 #include "cli/interrupt.h"
+#include "cli/servers/client_environment.h"
 #include "process/spawn.h"
 #include "process/wait.h"
 
@@ -15,26 +16,6 @@ namespace hexad::chaos {
 namespace {
 
 constexpr process::Millis kTimeToFinish{20'000};  // after the last fault
-
-std::vector<std::string> ClientEnvironment(const Database& database) {
-  const int port = database.ports.front();
-  const std::string url = database.Url(port);
-  if (database.kind == WorkloadKind::kDynamodb) {
-    return {"DATABASE_URL=" + url,
-            "AWS_ENDPOINT_URL_DYNAMODB=" + url,
-            "AWS_ENDPOINT_URL_DYNAMODB_STREAMS=" + url,
-            "AWS_ACCESS_KEY_ID=hexad",
-            "AWS_SECRET_ACCESS_KEY=hexad",
-            "AWS_REGION=us-east-1",
-            "AWS_DEFAULT_REGION=us-east-1"};
-  }
-  if (IsRedis(database.kind)) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};
-  if (IsMysqlFamily(database.kind)) {
-    return {"DATABASE_URL=" + url, "MYSQL_HOST=127.0.0.1", absl::StrCat("MYSQL_TCP_PORT=", port)};
-  }
-  return {"DATABASE_URL=" + url, "PGHOST=127.0.0.1", absl::StrCat("PGPORT=", port),
-          "PGUSER=postgres", "PGDATABASE=" + database.volume()};
-}
 
 class CommandWorkload : public Workload {
  public:
@@ -82,7 +63,9 @@ class CommandWorkload : public Workload {
 
 std::unique_ptr<Workload> MakeCommandWorkload(const Database& database, const std::string& command,
                                               const std::string& cluster_dir, int output) {
-  std::vector<std::string> environment = ClientEnvironment(database);
+  const int port = database.ports.front();
+  std::vector<std::string> environment =
+      cli::ClientEnvironment({database.Url(port), "127.0.0.1", port, database.volume()});
   environment.push_back("HEXAD_DIR=" + cluster_dir);
   return std::make_unique<CommandWorkload>(process::ChildOptions{.argv = {"/bin/sh", "-c", command},
                                                                  .environment = environment,

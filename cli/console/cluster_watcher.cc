@@ -9,6 +9,7 @@
 #include "cli/console/json_values.h"
 #include "cli/console/state_event.h"
 #include "cli/console/volumes/service_rows.h"
+#include "cli/past.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/record_json.h"
@@ -135,11 +136,24 @@ void ClusterWatcher::LookOnce() {
   TellFaults(now);
   TellVolumes(now);
   if (each_second) {
+    FollowWindow();
     TellCommits(now);
     TellHistory(now);
   }
   for (const EventHub::PagePtr& page : newcomers) Greet(page, now);
   TellState(now);
+}
+
+void ClusterWatcher::FollowWindow() {
+  const auto volume =
+      std::ranges::find(cluster_.volumes, watched_.volume, &control::VolumePicture::name);
+  if (volume == cluster_.volumes.end()) return;
+  commits_.FollowTimeline(volume->timeline);
+  if (volume->retained_from == 0 || volume->retained_from == retained_from_) return;
+  auto view = control::VolumeView::Of(launcher_.cluster(), volume->name, Duration::Seconds(1));
+  if (!view.ok()) return;  // the next second tries again
+  retained_ms_ = cli::OldestCommit(*view).time_us() / 1'000;
+  retained_from_ = volume->retained_from;
 }
 
 void ClusterWatcher::TellFaults(int64_t now) {
@@ -193,6 +207,7 @@ void ClusterWatcher::TellState(int64_t now) {
                         .rows = rows_.rows(),
                         .holds_files = !prober_.applies(),
                         .endpoint = endpoint}));
+  state["volume"]["retained_t"] = NullIfZero(retained_ms_);
   state["reads"] = read_rates_.Update(
       volume == cluster_.volumes.end() ? std::nullopt : volume->reads, Clock::now());
   state["workload"] = workloads_.Describe(cluster_, watched_.volume);

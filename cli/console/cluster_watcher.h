@@ -45,6 +45,8 @@ class ClusterWatcher {
   Writer WriterNow() const;
   // Points the probe and the sampler at what the volume holds.
   void FollowVolume();
+  // Dates the oldest retained commit, whenever that is another one.
+  void FollowWindow();
   void TellVolumes(int64_t now);
   void TellFaults(int64_t now);
   void TellCommits(int64_t now);
@@ -76,6 +78,8 @@ class ClusterWatcher {
   std::string history_mark_;             // of what was told
   std::string history_;                  // the event
   uint64_t oldest_branch_ = UINT64_MAX;  // the last LSN of the told branch that expires first
+  uint64_t retained_from_ = 0;
+  int64_t retained_ms_ = 0;
 };
 
 }  // namespace hexad::console

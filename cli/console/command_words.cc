@@ -74,6 +74,8 @@ Json UndoOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (verb == "clone") return Json::array({"volume", "drop", words[2]});
   if (verb == "workload" && words[1] == "start") return Json::array({verb, "stop", words[2]});
   if (IsEngine(verb) && words.size() == 2) return Json::array({verb, words[1], "--stop"});
+  if (verb == "backtrack" && end.printed.contains("undo"))
+    return Json::array({"backtrack", words[1], "--to", end.printed["undo"]});
   if (verb == "backtrack") {
     const uint64_t newest = NumberIn(end.printed, "newest_invisible");
     if (newest > 0) return Json::array({"backtrack", words[1], "--to", absl::StrCat(newest)});

@@ -131,6 +131,13 @@ CommitFeed::News CommitFeed::Ask(const control::Cluster& cluster, const Writer& 
   return news;
 }
 
+void CommitFeed::FollowTimeline(uint64_t timeline) {
+  absl::MutexLock lock(&mutex_);
+  if (std::exchange(timeline_, timeline) == timeline) return;
+  newest_receipt_ = 0;
+  for (Event& second : seconds_) second.json["lsn"] = second.json["epoch"] = nullptr;
+}
+
 Json CommitFeed::SecondsAfter(int64_t t_ms) const {
   absl::MutexLock lock(&mutex_);
   Json after = Json::array();

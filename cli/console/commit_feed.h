@@ -42,6 +42,9 @@ class CommitFeed {
   News Ask(const control::Cluster& cluster, const Writer& writer, int64_t now_ms,
            std::optional<int64_t> rows);
 
+  // LSNs of an earlier timeline mean nothing on this one.
+  void FollowTimeline(uint64_t timeline);
+
   // Of the last hour those that ended after this time.
   nlohmann::ordered_json SecondsAfter(int64_t t_ms) const;
   // The last commits that were told.
@@ -70,6 +73,7 @@ class CommitFeed {
   std::deque<Event> commits_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, uint64_t> fourth_ ABSL_GUARDED_BY(mutex_);
   RecentCounts fourth_totals_ ABSL_GUARDED_BY(mutex_);
+  uint64_t timeline_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t newest_receipt_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

@@ -92,6 +92,8 @@ std::string HistoryMark(const control::ClusterStatus& cluster, const std::string
   std::string mark;
   for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     absl::StrAppend(&mark, member->name, " ", member->timeline, " ", member->epoch, " ");
+    for (const compute::SnapshotInfo& snapshot : member->snapshots)
+      absl::StrAppend(&mark, snapshot.name, " ");
   }
   return mark;
 }
@@ -100,6 +102,7 @@ absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::Clus
                                const std::string& volume) {
   std::vector<Json> epochs;
   std::vector<Json> branches;
+  std::vector<Json> snapshots;
   bool complete = true;
   for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     auto view = control::VolumeView::Of(launcher.cluster(), member->name, kHistoryPatience);
@@ -110,10 +113,17 @@ absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::Clus
     complete = complete && history.complete;
     AddVolume(*member, history.root, epochs);
     if (member->name != volume) continue;
+    for (const compute::SnapshotInfo& snapshot : member->snapshots) {
+      snapshots.push_back(
+          {{"name", snapshot.name}, {"kind", NameOf(snapshot.kind)}, {"t", snapshot.time_ms}});
+    }
     for (const cli::HiddenBranch& branch : history.branches) branches.push_back(BranchJson(branch));
   }
-  return Json{
-      {"volume", volume}, {"epochs", epochs}, {"branches", branches}, {"complete", complete}};
+  return Json{{"volume", volume},
+              {"epochs", epochs},
+              {"branches", branches},
+              {"snapshots", snapshots},
+              {"complete", complete}};
 }
 
 }  // namespace hexad::console

@@ -6,13 +6,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/history/record_event.h"
 #include "cli/past.h"
 #include "cli/servers/access_watch.h"
 #include "cli/servers/server_effects.h"
 #include "cli/servers/server_output.h"
 #include "cli/target.h"
+#include "control/snapshots.h"
 #include "control/volume_policy.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/status_macros.h"
 
@@ -123,6 +126,12 @@ absl::StatusOr<launcher::Lsns> LocateInGroup(const launcher::Launcher& launcher,
   for (int index = 1; index <= group.count; ++index) {
     const bool is_list = IsLsnList(target.text) && std::ssize(lsns) == group.count;
     const std::string& text = lsns.at(is_list ? index - 1 : 0);
+    ASSIGN_OR_RETURN(const auto snapshot,
+                     control::FindSnapshot(launcher.cluster(), group.VolumeOf(index), text));
+    if (snapshot) {
+      found.push_back(snapshot->lsn.value());
+      continue;
+    }
     ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), group.VolumeOf(index)));
     if (is_list || !at) {
       ASSIGN_OR_RETURN(at, ParseTargetAt(view, text, target.typed_us));
@@ -172,6 +181,7 @@ absl::Status RunGroupBacktrack(const Session& session, launcher::Launcher& launc
   const AccessWatch watch(launcher, group.VolumeOf(1));
   const bool restarts = resumes || !IsGroupStopped(launcher, group);
   ASSIGN_OR_RETURN(const launcher::Lsns undo, launcher::BacktrackGroup(launcher, group, lsns));
+  RecordEvent(launcher, group.VolumeOf(1), "backtrack to the LSNs " + absl::StrJoin(lsns, "/"));
   if (!resumes) {  // otherwise some are those of the first attempt's result
     session.Say("Undo:  " +
                 process::Command({"backtrack", group.group, "--to", absl::StrJoin(undo, "/")}));
@@ -208,8 +218,9 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
   if (clone.clone_at.empty()) {
     session.Say(absl::StrCat(clone.group, " is already a clone of ", parent->group));
   } else {
-    RETURN_IF_ERROR(
-        launcher::CloneGroup(launcher, *parent, clone, flags.overrides, target.dry_run));
+    RETURN_IF_ERROR(launcher::CloneGroup(launcher, *parent, clone,
+                                         {control::IsSnapshotName(target.text) ? target.text : "",
+                                          flags.overrides, target.dry_run}));
     session.Say(absl::StrCat(clone.group, target.dry_run ? " would be" : "", " cloned from ",
                              parent->group, " at the LSNs ", absl::StrJoin(clone.clone_at, "/")));
   }
@@ -229,6 +240,9 @@ absl::Status RunGroupClone(const Session& session, const v1::CloneVolumeRequest&
     PrintEffects(session, effects);
     return absl::OkStatus();
   }
+  ASSIGN_OR_RETURN(const auto max_bytes, ParseMaxSize(flags.max_size));
+  for (int index = 1; max_bytes && index <= clone.count; ++index)
+    RETURN_IF_ERROR(launcher::SetSizeLimit(launcher, clone.VolumeOf(index), *max_bytes));
   if (serves) RETURN_IF_ERROR(StartGroup(session, launcher, clone.group));
   if (existing && flags.reset) watch.ReportReset(session);
   if (!serves) session.Say("Next:  " + process::Command({"redis", clone.group}));

@@ -7,15 +7,19 @@
 #include "absl/strings/str_cat.h"
 #include "cli/dynamodb/remove_region.h"
 #include "cli/format.h"
+#include "cli/guards/guard_flags.h"
+#include "cli/history/record_event.h"
 #include "cli/history_times.h"
 #include "cli/past.h"
 #include "cli/servers/access_watch.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/server_effects.h"
+#include "cli/snapshots/replace_data.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/verbs.h"
+#include "control/snapshots.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
@@ -33,6 +37,7 @@ struct BacktrackOptions {
   std::string volume;
   std::string to;
   bool dry_run = false;
+  servers::GuardOverrides overrides;
 };
 
 nlohmann::ordered_json CommitJson(const v1::Commit& commit) {
@@ -131,36 +136,33 @@ void PrintServer(const servers::SavedServer& server, const servers::BacktrackRes
   if (went.replicas > 0) std::cout << Count(went.replicas, "replica") << " restarted\n";
 }
 
-absl::Status RunBacktrack(const Session& session, const BacktrackOptions& options) {
-  if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
-  const int64_t typed_us = NowMicros();
-  auto target = ParseTarget(options.to, typed_us);
-  if (!target.ok() && !IsLsnList(options.to)) return target.status();
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(*launcher, options.volume));
+// Within the retention window. REQUIRES: `options.to` names no snapshot.
+absl::Status RunRewind(const Session& session, launcher::Launcher& launcher,
+                       const BacktrackOptions& options, int64_t typed_us) {
+  ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.volume));
   if (group)
-    return RunGroupBacktrack(session, *launcher, *group, {options.to, typed_us, options.dry_run});
-  auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
+    return RunGroupBacktrack(session, launcher, *group, {options.to, typed_us, options.dry_run});
+  auto view = control::VolumeView::Of(launcher.cluster(), options.volume);
   if (!view.ok()) return view.status();
   absl::Status primary = control::CheckPrimary(view->replication(), options.volume);
   if (!primary.ok()) return primary;
-  target = ParseTargetAt(*view, options.to, typed_us);
+  const auto target = ParseTargetAt(*view, options.to, typed_us);
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
-  RETURN_IF_ERROR(control::RefuseIfProtected(launcher->cluster(), options.volume));
-  WarnOfUnpairing(*launcher, options.volume);
+  RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), options.volume));
+  WarnOfUnpairing(launcher, options.volume);
   if (options.dry_run) {
-    ASSIGN_OR_RETURN(const auto server, ServerOrNone(*launcher, options.volume));
+    ASSIGN_OR_RETURN(const auto server, ServerOrNone(launcher, options.volume));
     return RunDry(session, *view, options, *target, server);
   }
-  const AccessWatch watch(*launcher, options.volume);
-  const auto went = launcher::BacktrackWithServer(*launcher, options.volume, *target);
+  const AccessWatch watch(launcher, options.volume);
+  const auto went = launcher::BacktrackWithServer(launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !process::ProblemOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());
   const v1::BacktrackAnswer* const done = &went->volume;
+  RecordEvent(launcher, options.volume, absl::StrCat("backtrack to LSN ", done->forked_at().lsn()));
   if (session.json) {
     nlohmann::ordered_json json{{"volume", options.volume},
                                 {"forked_at", CommitJson(done->forked_at())},
@@ -193,18 +195,38 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   return absl::OkStatus();
 }
 
+absl::Status RunBacktrack(const Session& session, BacktrackOptions options) {
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.volume));
+  const int64_t typed_us = NowMicros();
+  const absl::Status parsed =
+      IsLsnList(options.to) ? absl::OkStatus() : ParseTarget(options.to, typed_us).status();
+  if (!control::IsSnapshotName(options.to)) RETURN_IF_ERROR(parsed);
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return parsed.ok() ? launcher.status() : parsed;
+  ASSIGN_OR_RETURN(const auto snapshot, SnapshotToReturnTo(*launcher, options.volume, options.to));
+  if (!snapshot) {
+    RETURN_IF_ERROR(parsed);
+    return RunRewind(session, *launcher, options, typed_us);
+  }
+  ASSIGN_OR_RETURN(options.to, RetainedLsnsOf(*launcher, options.volume, snapshot->name));
+  if (!options.to.empty()) return RunRewind(session, *launcher, options, typed_us);
+  return RunBacktrackToSnapshot(session, *launcher, options.volume, *snapshot,
+                                {options.dry_run, options.overrides});
+}
+
 }  // namespace
 
 void AddBacktrack(CLI::App& app, Session& session) {
-  CLI::App* verb =
-      app.add_subcommand("backtrack", "Rewind a volume in place to an earlier LSN or time");
+  CLI::App* verb = app.add_subcommand(
+      "backtrack", "Rewind a volume in place to an earlier LSN, time or snapshot");
   auto options = std::make_shared<BacktrackOptions>();
   verb->add_option("VOLUME", options->volume, "Volume name")->required();
   AddTimeOption(*verb, options->to,
-                "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)",
+                "An LSN, a timestamp (2026-01-31T12:00:00Z), a relative time (-30s) or a snapshot",
                 "--to,--at");
   verb->add_flag("--dry-run", options->dry_run,
                  "Show the target commit and every effect; change nothing");
+  AddGuardFlags(*verb, {servers::Guard::kReaders}, options->overrides);
   verb->callback([&session, options] {
     if (options->to.empty()) throw CLI::RequiredError("--to");
     session.run = [&session, options] { return RunBacktrack(session, *options); };

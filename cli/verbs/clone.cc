@@ -16,11 +16,13 @@
 #include "cli/servers/groups.h"
 #include "cli/servers/server_effects.h"
 #include "cli/servers/server_output.h"
+#include "cli/snapshots/replace_data.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
+#include "control/snapshots.h"
 #include "control/status/picture.h"
 #include "control/upgrade.h"
 #include "control/volume_view.h"
@@ -46,6 +48,7 @@ struct CloneOptions {
   std::string name;
   std::string at;
   bool dry_run = false;
+  bool replace = false;
   BranchFlags branch;
 };
 
@@ -144,7 +147,9 @@ absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& lau
   }
   if (!request.has_target()) RETURN_IF_ERROR(parent->ConfirmNewest().status());
   uint64_t lsn = parent->state().vdl();
-  if (request.has_target()) {
+  if (!request.snapshot().empty()) {
+    lsn = request.target().lsn();
+  } else if (request.has_target()) {
     const auto found = parent->Locate(request.target());
     if (!found.ok()) return CannotClone(options, found.status());
     lsn = found->before().lsn();
@@ -239,6 +244,21 @@ absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOption
                               process::Command({"status"})});
 }
 
+absl::Status ChooseState(const launcher::Launcher& launcher, const CloneOptions& options,
+                         int64_t typed_us, v1::CloneVolumeRequest& request) {
+  ASSIGN_OR_RETURN(const auto snapshot,
+                   control::FindSnapshot(launcher.cluster(), options.volume, options.at));
+  if (snapshot) {
+    request.set_snapshot(control::VolumeNameOf(*snapshot));
+    request.mutable_target()->set_lsn(snapshot->lsn.value());
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), options.volume));
+  ASSIGN_OR_RETURN(*request.mutable_target(), ParseTargetAt(view, options.at, typed_us));
+  const absl::Status possible = CheckTarget(view, request.target(), options.at, PastOf::kBranches);
+  return possible.ok() ? possible : CannotClone(options, possible);
+}
+
 absl::Status RunClone(const Session& session, CloneOptions options) {
   constexpr int kAttempts = 10;
   const int64_t typed_us = NowMicros();
@@ -246,8 +266,12 @@ absl::Status RunClone(const Session& session, CloneOptions options) {
                    ParseBranchFlags(options.volume, options.name, options.branch));
   options.name = request.clone.name();
   const bool has_target = !options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now");
-  if (has_target && !IsLsnList(options.at))
+  if (has_target && !IsLsnList(options.at) && !control::IsSnapshotName(options.at))
     RETURN_IF_ERROR(ParseTarget(options.at, typed_us).status());
+  if (options.replace) {
+    return RunReplace(session, {options.volume, has_target ? options.at : "", options.name},
+                      {options.dry_run, options.branch.overrides});
+  }
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(const auto lock, launcher::LockBranch(launcher, options.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindWholeGroup(launcher, options.volume));
@@ -255,13 +279,7 @@ absl::Status RunClone(const Session& session, CloneOptions options) {
     return RunGroupClone(session, request.clone, options.branch,
                          {has_target ? options.at : "now", typed_us, options.dry_run});
   if (options.branch.serve) RETURN_IF_ERROR(CheckCanServe(launcher, options));
-  if (has_target) {
-    ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), options.volume));
-    ASSIGN_OR_RETURN(*request.clone.mutable_target(), ParseTargetAt(view, options.at, typed_us));
-    const absl::Status possible =
-        CheckTarget(view, request.clone.target(), options.at, PastOf::kBranches);
-    if (!possible.ok()) return CannotClone(options, possible);
-  }
+  if (has_target) RETURN_IF_ERROR(ChooseState(launcher, options, typed_us, request.clone));
   if (options.dry_run) return ShowClonePlan(session, launcher, options, request);
   std::optional<AccessWatch> watch;
   if (request.reset) watch.emplace(launcher, options.name);
@@ -281,12 +299,18 @@ void AddClone(CLI::App& app, Session& session) {
   auto options = std::make_shared<CloneOptions>();
   verb->add_option("VOLUME", options->volume, "Source volume")->required();
   verb->add_option("NEW", options->name, "Name of the clone");
-  AddTimeOption(
-      *verb, options->at,
-      "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
+  AddTimeOption(*verb, options->at,
+                "An LSN, a timestamp (2026-01-31T12:00:00Z), a relative time (-5m) or a snapshot; "
+                "default: now");
   verb->add_flag("--dry-run", options->dry_run,
                  "Check the name and the time, and show every effect; change nothing");
   AddBranchFlags(*verb, options->branch);
+  verb->add_flag(
+          "--replace", options->replace,
+          "NEW exists, and gets the data of VOLUME; it keeps its address and options, and its "
+          "own data as a snapshot")
+      ->excludes("--branch", "--if-missing", "--reset", "--expire", "--init-sql", "--serve",
+                 "--max-size");
   AddGuardFlags(*verb, {servers::Guard::kReaders}, options->branch.overrides);
   verb->callback([&session, options] {
     if (options->name.empty() && options->branch.git_name.empty()) throw CLI::RequiredError("NEW");

@@ -9,16 +9,21 @@
 #include "absl/strings/str_cat.h"
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/history_times.h"
 #include "cli/history_tree.h"
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "cli/verbs/volume_retain.h"
+#include "control/snapshots.h"
 #include "control/status/picture.h"
+#include "control/volume_policy.h"
 #include "control/volume_view.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -120,7 +125,8 @@ void PrintJson(const Session& session, launcher::Launcher& launcher, control::Vo
                  {"can_go_back_to", oldest.lsn() == 0 ? history.retained_from() : oldest.lsn()},
                  {"can_go_back_to_time", TimeJson(oldest.time_us())},
                  {"retention_window_ms", history.retention_window_ms()},
-                 {"retention_log_bytes", history.retention_log_bytes()},
+                 {"retention_log_bytes", ShownLogLimit(history.retention_log_bytes())},
+                 {"log_limited", history.is_log_limited()},
                  {"clones", ClonesJson(view, cluster)},
                  {"branches", BranchesJson(dated.branches)},
                  {"epochs", EpochsJson(dated.root, cluster)}});
@@ -146,16 +152,23 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   if (!svg.empty()) {
     if (absl::Status status = WriteSvg(svg, dated.root, volume); !status.ok()) return status;
   }
+  ASSIGN_OR_RETURN(const auto entry, control::FindVolume(launcher->cluster(), volume));
+  ASSIGN_OR_RETURN(const auto snapshots, control::SnapshotsOf(launcher->cluster(), entry.id()));
   if (session.json) {
     PrintJson(session, *launcher, *view, dated);
+    session.Add("snapshots", SnapshotsJson(snapshots));
+    session.Add("events", EventsJson(entry.policy));
     return absl::OkStatus();
   }
   const v1::Commit oldest = OldestCommit(*view);
   std::cout << "Volume " << volume << "   VDL " << Thousands(state.vdl());
   if (oldest.lsn() != 0) std::cout << "   can backtrack to " << CommitText(oldest);
+  if (state.history().is_log_limited()) std::cout << "   shortened by the log limit";
   std::cout << "\n";
   for (const std::string& line : DrawText(dated.root)) std::cout << line << "\n";
   PrintBranches(dated.branches, volume);
+  if (!snapshots.empty()) PrintSnapshots(snapshots, session.colour, std::cout << "\n");
+  PrintEvents(entry.policy, std::cout);
   if (!svg.empty()) std::cout << "diagram written to " << svg << "\n";
   return absl::OkStatus();
 }
@@ -164,7 +177,7 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
 
 void AddHistory(CLI::App& app, Session& session) {
   CLI::App* verb =
-      app.add_subcommand("history", "Show a volume's epochs and the branches left by backtracks");
+      app.add_subcommand("history", "Show a volume's epochs, hidden branches and snapshots");
   auto volume = std::make_shared<std::string>();
   auto svg = std::make_shared<std::string>();
   verb->add_option("VOLUME", *volume, "Volume name")->required();

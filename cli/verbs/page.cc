@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/past.h"
 #include "cli/syntax/value_options.h"
 #include "cli/target.h"
@@ -19,6 +20,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/wait.h"
 
 namespace hexad::cli {
@@ -118,11 +120,13 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   return absl::OkStatus();
 }
 
-absl::Status RunRead(const Session& session, const PageOptions& options) {
+absl::Status RunRead(const Session& session, PageOptions options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
+  std::string source = options.volume;
+  RETURN_IF_ERROR(ResolveSnapshot(launcher->cluster(), source, options.at));
+  auto view = control::VolumeView::Of(launcher->cluster(), source);
   if (!view.ok()) return view.status();
   const absl::StatusOr<v1::ReadPagesAnswer> page = Read(*view, options);
   if (process::ExitCodeOf(page.status()) == process::ExitCode::kUsage) return page.status();

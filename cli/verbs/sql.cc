@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/interrupt.h"
 #include "cli/past.h"
 #include "cli/sql_rows.h"
@@ -29,6 +30,7 @@
 #include "launcher/volumes.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -238,6 +240,7 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
   const auto address = options.replica ? launcher::SqlReaderAddressOf(launcher->dir())
                                        : launcher::SqlAddressOf(launcher->dir());
   if (!address.ok()) return address.status();
+  RETURN_IF_ERROR(ResolveSnapshot(launcher->cluster(), options.volume, options.at));
   const auto database = DatabaseOf(*launcher, options);
   if (!database.ok()) return database.status();
   const std::string to = ConnectionString(*address, *database);

@@ -7,11 +7,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/sqlite/file_server.h"
 #include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/plan_cluster.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -53,6 +55,7 @@ absl::Status RunSqlite(const Session& session, SqliteOptions options) {
   if (!launcher.ok()) return launcher.status();
   if (options.volume.empty()) options.volume = launcher->record().volume;
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
+  RETURN_IF_ERROR(ResolveSnapshot(launcher->cluster(), options.volume, options.at));
   const auto read_point = FindReadPoint(*launcher, options.volume, options.at);
   if (!read_point.ok()) return read_point.status();
   if (options.serve) return ServeFile(*launcher, options.volume, *read_point);

@@ -6,6 +6,7 @@
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/commands.h"
+#include "cli/snapshots/commands.h"
 #include "cli/verbs/inner_verb.h"
 
 namespace hexad::cli {
@@ -32,6 +33,8 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddVolume(app, session);
   AddBacktrack(app, session);
   AddClone(app, session);
+  AddSnapshot(app, session);
+  AddBisect(app, session, RunInnerVerb);
   AddHistory(app, session);
   AddBackup(app, session);
   AddRestore(app, session);

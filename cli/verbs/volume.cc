@@ -10,12 +10,15 @@
 #include "cli/branches/policy_text.h"
 #include "cli/branches/volume_protect.h"
 #include "cli/format.h"
+#include "cli/history/snapshot_text.h"
 #include "cli/past.h"
 #include "cli/servers/groups.h"
+#include "cli/snapshots/commands.h"
 #include "cli/status/volume_space.h"
 #include "cli/status_view.h"
 #include "cli/syntax/value_options.h"
 #include "cli/table.h"
+#include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
@@ -69,6 +72,9 @@ absl::StatusOr<compute::CreateOptions> CheckedOptions(const VolumeOptions& optio
   const auto retention = RetentionOf(options.retain, create.retention);
   if (!retention.ok()) return retention.status();
   create.retention = *retention;
+  ASSIGN_OR_RETURN(create.snapshots_ms, SnapshotsMsOf(options.retain));
+  ASSIGN_OR_RETURN(const auto max_bytes, ParseMaxSize(options.retain.max_size));
+  create.max_bytes = max_bytes.value_or(0);
   return create;
 }
 
@@ -95,6 +101,8 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
   if (auto free = launcher::CheckIsNoGroup(*launcher, options.name); !free.ok()) return free;
+  if (create->max_bytes != 0)
+    RETURN_IF_ERROR(launcher::RequireSnapshotLevel(*launcher, "--max-size"));
   RETURN_IF_ERROR(launcher::PrepareName(*launcher, options.name));
   if (!options.quorum) *create = launcher::WithDefaultQuorum(launcher->record(), *create);
   const absl::Status created = (*cluster)->Create(options.name, *create);
@@ -117,7 +125,8 @@ absl::Status RunList(const Session& session) {
   FindRoles(*launcher, *looked);
   const control::ClusterStatus& cluster = *looked;
   if (session.json) {
-    session.Print({{"volumes", StatusJson(cluster)["volumes"]}});
+    session.Print({{"volumes", StatusJson(cluster)["volumes"]},
+                   {"dropped_volumes", DroppedVolumesJson(cluster)}});
     return absl::OkStatus();
   }
   Table table({{"VOLUME"},
@@ -154,6 +163,7 @@ absl::Status RunList(const Session& session) {
     table.Print(std::cout, session.colour);
     PrintSpaceUsage(cluster, session.colour, std::cout);
   }
+  PrintDroppedVolumes(cluster, std::cout);
   return absl::OkStatus();
 }
 
@@ -244,8 +254,15 @@ void AddVolume(CLI::App& app, Session& session) {
                                           "Show or set how far a volume can backtrack", options)}) {
     verb->add_option("--retention", options->retain.window,
                      "How long to keep history, such as 90s or 24h (new volumes: 1h)");
-    verb->add_option("--retention-log", options->retain.log,
-                     "How much log to keep, such as 512MiB (new volumes: 1GiB)");
+    verb->add_option(
+        "--retention-log", options->retain.log,
+        "How much log to keep, such as 512MiB (new volumes: auto, which follows the disks)");
+    verb->add_option("--snapshots", options->retain.snapshots,
+                     "How far back automatic snapshots reach, or off (new volumes: 7d)")
+        ->type_name("DURATION|off");
+    verb->add_option("--max-size", options->retain.max_size,
+                     "How much data it may hold, such as 10GiB (new volumes: none)")
+        ->type_name("SIZE|none");
   }
   CLI::App* retain = volume->get_subcommand("retain");
   retain->add_flag("--dry-run", options->retain.dry_run, "Show the new limits; change nothing");
@@ -270,6 +287,7 @@ void AddVolume(CLI::App& app, Session& session) {
 
   AddVolumeProtect(*volume, session);
   AddVolumeDrop(*volume, session);
+  AddVolumeUndrop(*volume, session);
 }
 
 }  // namespace hexad::cli

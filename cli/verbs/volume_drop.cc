@@ -17,9 +17,11 @@
 #include "cli/guards/drop_guards.h"
 #include "cli/guards/guard_flags.h"
 #include "cli/mirror/stop.h"
+#include "cli/past.h"
 #include "cli/servers/groups.h"
 #include "cli/servers/server_effects.h"
 #include "control/repair/orphans.h"
+#include "control/snapshots.h"
 #include "control/status/picture.h"
 #include "control/volume_policy.h"
 #include "control/volume_role.h"
@@ -29,6 +31,8 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/servers/leftovers.h"
+#include "launcher/snapshots/dropped_volumes.h"
+#include "launcher/snapshots/move_volume.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 #include "process/backtrack_file.h"
@@ -44,6 +48,7 @@ struct DropOptions {
   bool force = false;
   bool dry_run = false;
   bool if_exists = false;
+  bool purge = false;
   servers::GuardOverrides overrides = {};
 };
 
@@ -54,7 +59,8 @@ const char* WhatOutlivesJob(control::JobKind kind) {
 
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
 absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
-                      const std::string& name) {
+                      const compute::VolumeEntry& entry, const DropOptions& options) {
+  const std::string& name = entry.name;
   const control::ClusterStatus cluster = launcher::CollectStatus(launcher);
   RETURN_IF_ERROR(control::CheckVolumesKnown(cluster));
   const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
@@ -69,6 +75,10 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   }
   if (launcher::HoldsTables(launcher, name))
     effects.emplace_back("stop listing its DynamoDB backups, which stay as volumes");
+  const auto why_not_kept = options.purge ? "--purge" : launcher::WhyNotKept(launcher, entry);
+  effects.push_back(why_not_kept == absl::StatusOr<std::string>("")
+                        ? "keep its last state and its settings for 24 hours, for an undrop"
+                        : "delete its data and its snapshots for good");
   if (session.json) {
     session.Print({{"would_drop", name},
                    {"pgs", volume->pgs.size()},
@@ -136,6 +146,9 @@ struct PlannedDrop {
   compute::VolumeEntry volume;
   bool force = false;
   DropGuards guards;
+  std::optional<compute::SnapshotInfo> kept = {};  // its last state, for an undrop
+  std::string why_not_kept = {};
+  std::shared_ptr<compute::Volume> writer = nullptr;  // keeps others off from then on
 };
 
 absl::StatusOr<PlannedDrop> PlanDrop(launcher::Launcher& launcher,
@@ -166,6 +179,34 @@ absl::StatusOr<PlannedDrop> PlanDrop(launcher::Launcher& launcher,
   return process::Refused(refusal);
 }
 
+absl::Status KeepLastStateOf(launcher::Launcher& launcher, PlannedDrop& drop, int64_t time_ms) {
+  ASSIGN_OR_RETURN(drop.why_not_kept, launcher::WhyNotKept(launcher, drop.volume));
+  if (!drop.why_not_kept.empty()) return absl::OkStatus();
+  if (drop.force && !drop.guards.is_writer()) {
+    ASSIGN_OR_RETURN(drop.writer, launcher::FenceWriters(launcher, drop.volume.name));
+  }
+  ASSIGN_OR_RETURN(drop.kept,
+                   launcher::KeepForUndrop(launcher, drop.volume,
+                                           drop.writer ? drop.writer->vdl() : Lsn(), time_ms));
+  return absl::OkStatus();
+}
+
+absl::Status KeepLastStates(launcher::Launcher& launcher, std::map<std::string, PlannedDrop>& drops,
+                            const DropOptions& options) {
+  const int64_t time_ms = NowMicros() / 1'000;
+  for (auto& [name, drop] : drops) {
+    const absl::Status kept = KeepLastStateOf(launcher, drop, time_ms);
+    if (kept.ok()) continue;
+    return process::Failed(
+        kept.code(),
+        {"volume " + name + " was not dropped, because it cannot be kept for an undrop",
+         process::ProblemOf(kept).what,
+         "to delete it for good: " +
+             process::Command({"volume", "drop", options.name, "--purge"})});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ExecuteDrop(const Session& session, launcher::Launcher& launcher,
                          const PlannedDrop& drop, const DropOptions& options) {
   const std::string& name = drop.volume.name;
@@ -175,15 +216,23 @@ absl::Status ExecuteDrop(const Session& session, launcher::Launcher& launcher,
                                                         drop.force || drop.guards.is_writer());
   absl::Status announced = hexad::process::AnnounceBacktrack(launcher.dir().backtrack_file());
   // A compute can no longer renew its lease, but serves cached rows until that expires.
-  if (dropped.ok() && options.force) {
+  if (dropped.ok() && options.force && !drop.writer) {
     std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
   }
+  if (absl::IsFailedPrecondition(dropped) && drop.kept)
+    RETURN_IF_ERROR(control::DropSnapshot(launcher.cluster(), *drop.kept));
   if (absl::IsFailedPrecondition(dropped))
     return RefuseWithoutForce(options, "volume " + name + " is in use",
                               std::string(dropped.message()));
   if (!dropped.ok()) return CannotDrop(name, dropped);
-  if (session.json) session.Print({{"dropped", name}});
+  if (session.json) session.Print({{"dropped", name}, {"kept", drop.kept.has_value()}});
   session.Say(absl::StrCat("volume ", name, " dropped"));
+  if (drop.kept) {
+    session.Say("Undo, for 24 hours:  " + process::Command({"volume", "undrop", options.name}));
+  } else {
+    if (!drop.why_not_kept.empty()) session.Say("that cannot be undone: " + drop.why_not_kept);
+    announced.Update(launcher::Purge(launcher, drop.volume.id()));
+  }
   announced.Update(CleanUp(session, launcher, name, drop.volume.id()));
   return announced;
 }
@@ -198,7 +247,30 @@ absl::Status CleanUpFreeName(const Session& session, launcher::Launcher& launche
   return CleanUp(session, launcher, name, compute::VolumeId());
 }
 
-absl::Status ReportNoVolume(const Session& session, const DropOptions& options) {
+// Returns whether there was a dropped volume of that name.
+absl::StatusOr<bool> PurgeDropped(const Session& session, launcher::Launcher& launcher,
+                                  const DropOptions& options) {
+  ASSIGN_OR_RETURN(const auto dropped, launcher::FindDropped(launcher, options.name));
+  if (dropped.empty()) return false;
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  for (const compute::VolumeEntry& entry : dropped) {
+    const compute::VolumeId id = entry.policy.snapshot->volume_id;
+    const bool is_back = std::ranges::count(volumes, id, &compute::VolumeEntry::id) > 0;
+    if (!options.dry_run)
+      RETURN_IF_ERROR(is_back ? FinishUndrop(launcher, entry) : launcher::Purge(launcher, id));
+  }
+  if (session.json) session.Print({{"purged", options.name}, {"dry_run", options.dry_run}});
+  session.Say(absl::StrCat("the dropped volume ", options.name,
+                           options.dry_run ? " would be" : " is", " deleted for good"));
+  return true;
+}
+
+absl::Status ReportNoVolume(const Session& session, launcher::Launcher& launcher,
+                            const DropOptions& options) {
+  ASSIGN_OR_RETURN(const bool has_purged,
+                   options.purge ? PurgeDropped(session, launcher, options) : false);
+  if (has_purged) return absl::OkStatus();
   if (!options.if_exists) return launcher::UnknownVolume(options.name);
   if (session.json) {
     session.Print({{options.dry_run ? "would_drop" : "dropped", nullptr}});
@@ -246,11 +318,12 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
   }
   for (auto& [name, drop] : drops)
     RETURN_IF_ERROR(drop.guards.KeepWritersOff(launcher, drop.force));
+  if (!options.purge) RETURN_IF_ERROR(KeepLastStates(launcher, drops, options));
   const auto run = [&](const std::string& name) -> absl::Status {
     if (drops.contains(name)) return ExecuteDrop(session, launcher, drops.at(name), options);
-    if (volumes.contains(name)) return ShowDrop(session, launcher, name);
+    if (volumes.contains(name)) return ShowDrop(session, launcher, volumes.at(name), options);
     if (!options.dry_run) RETURN_IF_ERROR(CleanUpFreeName(session, launcher, name, group));
-    return group ? absl::OkStatus() : ReportNoVolume(session, options);
+    return group ? absl::OkStatus() : ReportNoVolume(session, launcher, options);
   };
   return group ? ForEachShard(session, *group, run) : run(options.name);
 }
@@ -278,7 +351,8 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
 
 void AddVolumeDrop(CLI::App& volume, Session& session) {
   const auto options = std::make_shared<DropOptions>();
-  CLI::App* drop = volume.add_subcommand("drop", "Delete a volume and its data");
+  CLI::App* drop = volume.add_subcommand(
+      "drop", "Delete a volume; unless it is a branch, that can be undone for 24 hours");
   drop->fallthrough();
   CLI::Option* name = drop->add_option("NAME", options->name, "Volume name");
   CLI::Option* timeline =
@@ -287,6 +361,10 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
           ->excludes(name);
   drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
   drop->add_flag("--if-exists", options->if_exists, "Succeed if there is no such volume")
+      ->excludes(timeline);
+  drop->add_flag(
+          "--purge", options->purge,
+          "Free its space at once, with its snapshots; also for a volume that is dropped already")
       ->excludes(timeline);
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
   AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup, servers::Guard::kMirror},

@@ -23,14 +23,16 @@ bool ExceedsHeadroom(const Mtr& mtr, const quorum::Headroom& headroom) {
   return headroom.AfterLog(log_bytes).state() == quorum::SpaceState::kFull;
 }
 
-absl::Status NoSpaceForMtr(const Mtr& mtr, std::string_view volume) {
+absl::Status NoSpace(std::string_view volume, const std::string& why) {
   absl::Status refused =
-      MakeUserError(UserError::kReadOnly,
-                    absl::StrCat(std::string(volume),
-                                 ": the storage nodes have too little disk space for an MTR of ",
-                                 mtr.bytes(), " bytes. hexad status names the nodes"));
+      MakeUserError(UserError::kReadOnly, absl::StrCat(std::string(volume), ": ", why));
   refused.SetPayload(kDiskSpacePayload, absl::Cord());
   return refused;
+}
+
+absl::Status NoSpaceForMtr(const Mtr& mtr, std::string_view volume) {
+  return NoSpace(volume, absl::StrCat("the storage nodes have too little disk space for an MTR of ",
+                                      mtr.bytes(), " bytes. hexad status names the nodes"));
 }
 
 }  // namespace
@@ -41,6 +43,12 @@ PagedVolume::PagedVolume(VolumeCoreOptions options, size_t cache_bytes, LogFeed*
       pages_(options_, cache_bytes),
       redo_(options_.named.page_size, options_.named.pages_per_pg) {
   INVARIANT(options_.is_replica == (feed_ != nullptr));
+}
+
+std::optional<quorum::VolumeSpace> PagedVolume::Space() const {
+  auto space = core().writer() == nullptr ? std::nullopt : core().writer()->Space();
+  if (space.has_value()) space->max_pages = max_pages_;
+  return space;
 }
 
 void PagedVolume::Step(const VolumeInput& in, Instant now, Effects& out) {
@@ -223,7 +231,12 @@ PagedVolume::Attempt PagedVolume::AttemptCommit(const Mtr& mtr, const PagesOfMtr
                                                     " lies more than ", kMaxGrowthPgs,
                                                     " PGs beyond the end of ", core().Where()))};
   }
-  if (const auto space = core().writer()->Space()) {
+  if (!mtr.uses_reserve() && mtr.bytes() > 0 &&
+      pages.highest->value() >= std::max(max_pages_, pages_seen())) {
+    return {
+        NoSpace(core().Where(), "it has reached its --max-size; hexad volume retain raises it")};
+  }
+  if (const auto space = Space()) {
     if (ExceedsHeadroom(mtr, space->headroom)) return {NoSpaceForMtr(mtr, core().Where())};
     if (ExceedsHeadroom(mtr, space->headroom.AfterLog(space->unacknowledged_bytes))) {
       return {std::nullopt, "the log in flight may fill the disks"};

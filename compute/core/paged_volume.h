@@ -85,6 +85,9 @@ class PagedVolume {
   const VolumeCore& core() const { return pages_.core(); }
   absl::Status WhyNoCommit(Instant now) const;
   Duration commit_timeout() const { return options_.commit_timeout; }
+  // Its size limit. Users of Mtr::UseReserve enforce it themselves.
+  void set_max_pages(uint64_t pages) { max_pages_ = pages; }
+  std::optional<quorum::VolumeSpace> Space() const;
   uint64_t mtrs() const { return mtrs_; }
   uint64_t records() const { return records_; }
   // One more than the highest page that was written here or found written.
@@ -141,6 +144,7 @@ class PagedVolume {
   uint64_t mtrs_ = 0;
   uint64_t records_ = 0;
   uint64_t pages_written_ = 0;
+  uint64_t max_pages_ = UINT64_MAX;
   CommitReceipts receipts_;
   std::vector<CommitReceipts::Part> parts_;  // of the MTR that is being issued
 };

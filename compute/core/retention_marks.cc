@@ -31,7 +31,7 @@ bool RetentionMarks::IsStepFrom(const RetentionMark& last) const {
   if (since_us < 0) return true;  // the clock went back: from here on times are counted anew
   if (since_us < shortest_.micros()) return false;
   return since_us >= retention_.window_ms * 1000 / kSteps ||
-         newest_.log_bytes - last.log_bytes >= std::max<uint64_t>(retention_.log_bytes / kSteps, 1);
+         newest_.log_bytes - last.log_bytes >= std::max<uint64_t>(log_limit_bytes() / kSteps, 1);
 }
 
 void RetentionMarks::Issued(Lsn commit, CommitTime time, uint64_t bytes) {
@@ -58,9 +58,23 @@ Lsn RetentionMarks::FloorByTime(Duration step) const {
 Lsn RetentionMarks::FloorByBytes() const {
   Lsn floor;
   for (const RetentionMark& mark : kept_) {
-    if (newest_.log_bytes - mark.log_bytes >= retention_.log_bytes) floor = mark.lsn;
+    if (newest_.log_bytes - mark.log_bytes >= log_limit_bytes()) floor = mark.lsn;
   }
   return floor;
+}
+
+uint64_t RetentionMarks::log_limit_bytes() const {
+  const bool is_automatic = retention_.log_bytes == quorum::Retention::kAutomaticLog;
+  return is_automatic ? automatic_limit_ : retention_.log_bytes;
+}
+
+Lsn RetentionMarks::FollowDisks(const quorum::Headroom& headroom) {
+  constexpr uint64_t kLeast = quorum::Retention::kAutomaticLog;
+  if (headroom.until_low == UINT64_MAX) return Lsn::None();  // the nodes report nothing
+  const bool is_nearly_low = headroom.until_low <= headroom.margin();
+  automatic_limit_ = is_nearly_low ? std::min(kLeast, headroom.until_low)
+                                   : std::max(kLeast, headroom.until_low / 2);
+  return is_nearly_low ? FloorByBytes() : Lsn::None();
 }
 
 // The marks are as far apart as the old window made them. Later they would pass for pauses.

@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "quorum/base/disk_space.h"
 #include "quorum/base/instant.h"
 #include "quorum/sets/membership.h"
 #include "quorum/writer/volume_writer.h"
@@ -38,6 +39,10 @@ class RetentionMarks {
   std::optional<quorum::Retain> Due(Lsn vdl, Duration steady);
   // Returns the floor that the new limits allow.
   Lsn SetRetention(const quorum::Retention& retention);
+  // An automatic log limit becomes half of the spare space, and at least 1 GiB. Once space is about to
+  // be low, it becomes what is left. Returns the floor that this calls for now, or None().
+  Lsn FollowDisks(const quorum::Headroom& headroom);
+  uint64_t log_limit_bytes() const;
   // The times of what is remembered: the earliest one, and that of the last commit. Of no commit:
   // none.
   CommitTime oldest() const;
@@ -53,6 +58,7 @@ class RetentionMarks {
   Duration shortest_;
   Duration min_outage_;
   quorum::Retention retention_;
+  uint64_t automatic_limit_ = quorum::Retention::kAutomaticLog;
   std::vector<quorum::RetentionMark> kept_;       // in the manifest, by LSN
   std::optional<quorum::RetentionMark> pending_;  // the next one, perhaps not durable yet
   quorum::RetentionMark newest_;                  // the last commit

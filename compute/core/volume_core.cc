@@ -362,6 +362,7 @@ void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
   }
   if (writer_ != nullptr && phase_ != Phase::kFenced && writer_->NextDeadline() <= now) {
     Feed(quorum::WriterTick{}, now, out);
+    FollowDisks(now, out);
   }
   if (growth_.deadline() <= now) {
     growth_.EndAttempt();
@@ -418,6 +419,17 @@ void VolumeCore::Got(quorum::VdlMoved& moved, Instant now, Effects& out) {
   out.emplace_back(Changed{});
   if (phase_ == Phase::kDraining) return Succeed(now, out);
   RetainMore(now, out);
+}
+
+// Also without commits, which full disks refuse.
+void VolumeCore::FollowDisks(Instant now, Effects& out) {
+  const auto space = phase_ == Phase::kWriting ? writer_->Space() : std::nullopt;
+  if (!space.has_value()) return;
+  const Lsn floor = marks_.FollowDisks(space->headroom);
+  const bool may_expire = !going_back() && !quorums_.LacksMembers() && now >= expiry_paused_until_;
+  if (!may_expire || floor <= manifest_.retained_from || now < shrink_again_at_) return;
+  shrink_again_at_ = now + Duration::Seconds(1);  // a clone may cap R
+  Feed(quorum::Retain{floor, std::nullopt}, now, out);
 }
 
 void VolumeCore::RetainMore(Instant now, Effects& out) {

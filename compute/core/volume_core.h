@@ -249,6 +249,9 @@ class VolumeCore {
   EpochId epoch() const { return epoch_; }               // that reads claim
   bool sealed() const { return sealed_; }
   Lsn vdl() const { return vdl_; }
+  uint64_t log_limit_bytes() const {
+    return writer_ == nullptr ? manifest_.retention.log_bytes : marks_.log_limit_bytes();
+  }
   Lsn unconfirmed_to() const { return unconfirmed_to_; }  // see backtrack::OpenedReadOnly
   backtrack::Freshness freshness() const { return options_.freshness; }
   const quorum::Manifest& manifest() const { return manifest_; }
@@ -321,6 +324,7 @@ class VolumeCore {
   void PinsMoved(Instant now, Effects& out);
   void SendHolds(Instant now, Effects& out);
   Instant ExpiryDeadline() const;
+  void FollowDisks(Instant now, Effects& out);
   void RetainMore(Instant now, Effects& out);
 
   // --- the writer's effects
@@ -398,6 +402,7 @@ class VolumeCore {
   RetentionMarks marks_;
   quorum::IdleExpiry expiry_{options_.mark_every, options_.min_outage};
   Instant expiry_paused_until_;  // until then, only a new retention raises R
+  Instant shrink_again_at_;
   CommitClock clock_;
   bool retaining_ = false;  // a Retain is on its way
   struct Submitting {

@@ -1,6 +1,7 @@
 #include "compute/core/volume_policy.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
@@ -11,6 +12,23 @@ bool VolumePolicy::IsValid() const {
   constexpr int64_t kLatestMs = int64_t{1} << 42;  // the year 2109, which fits in nanoseconds
   return std::min({created_ms, expire_ms, used_ms}) >= 0 &&
          std::max({created_ms, expire_ms, used_ms}) <= kLatestMs;
+}
+
+int64_t VolumePolicy::AutomaticSnapshotsMs() const {
+  constexpr int64_t kWeekMs = int64_t{7} * 24 * 3'600'000;
+  if (snapshots_ms != 0) return std::max<int64_t>(snapshots_ms, 0);
+  return expire_ms > 0 ? 0 : kWeekMs;
+}
+
+uint64_t VolumePolicy::MaxPages(uint32_t page_size) const {
+  return max_bytes == 0 ? UINT64_MAX : inherited_pages + max_bytes / page_size;
+}
+
+void VolumePolicy::AddEvent(VolumeEvent event) {
+  constexpr size_t kMaxEvents = 16;
+  if (!events.empty() && events.back() == event) return;  // a register's change may run twice
+  events.push_back(std::move(event));
+  if (events.size() > kMaxEvents) events.erase(events.begin());
 }
 
 void VolumePolicy::NoteUse(int64_t now_ms) {

@@ -5,15 +5,21 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
-#include "quorum/base/strong.h"
+#include "compute/core/snapshot_info.h"
 
 namespace hexad::compute {
 
-// Tells a volume from the earlier and later ones of its name. A reset or a recovery gives the name another
-// timeline, and keeps the id. 0: unknown.
-using VolumeId = Strong<struct VolumeIdTag, uint64_t>;
+// Something that a person did to a volume, for `hexad history`.
+struct VolumeEvent {
+  int64_t time_ms = 0;
+  std::string who = {};
+  std::string what = {};
+
+  bool operator==(const VolumeEvent&) const = default;
+};
 
 // Times are Unix times in milliseconds. Older releases set none of this.
 struct VolumePolicy {
@@ -26,8 +32,28 @@ struct VolumePolicy {
   VolumeId id = {};       // 0 if a release without ids made or moved it; see VolumeEntry::id
   VolumeId parent_id = {};
 
+  int64_t snapshots_ms = 0;      // see AutomaticSnapshotsMs. 0: the default; negative: off
+  uint64_t max_bytes = 0;        // 0: no limit
+  uint64_t inherited_pages = 0;  // of a branch, which `max_bytes` does not count
+  // Backtracks and moves so far, with those of its ancestors. It never falls, so a database server can
+  // choose a WAL timeline that none of them has used.
+  uint64_t rewinds = 0;
+  // The last move or undrop. It is over once the name has another timeline than `moved_to`.
+  TimelineId moved_from = {};
+  TimelineId moved_to = {};
+  bool is_copy = false;                  // it began as a clone or restore; only kept from a move on
+  std::vector<VolumeEvent> events = {};  // the newest few
+  std::optional<SnapshotInfo> snapshot = {};  // it is a snapshot, and no volume to its users
+
   bool operator==(const VolumePolicy&) const = default;
   bool IsValid() const;
+  // `hexad clone` made it. A move does not change that, although the timeline is then a clone.
+  bool is_branch() const { return !parent.empty(); }
+  // How far back its automatic snapshots reach; 0: it has none.
+  int64_t AutomaticSnapshotsMs() const;
+  // The pages that it may use; UINT64_MAX without a limit.
+  uint64_t MaxPages(uint32_t page_size) const;
+  void AddEvent(VolumeEvent event);
   // Record a use after others can see it, and before anybody relies on it.
   void NoteUse(int64_t now_ms);
   // Whether something that is stored under the volume's name, for the volume `owner`, is this volume's.

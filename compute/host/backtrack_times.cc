@@ -45,6 +45,7 @@ absl::Status RecordBacktrackTime(RegisterClient& registers, const backtrack::Kno
     ASSIGN_OR_RETURN(v1::NameValue wire, ParseNameOf(past, now));
     backtrack::BacktrackTimes times = BacktrackTimesIn(wire);
     backtrack::AddBacktrackTime(past, time, times);
+    wire.mutable_policy()->set_rewinds(wire.policy().rewinds() + 1);
     wire.clear_backtracks();
     for (const auto& [epoch_number, began] : times) {
       v1::NameValue::Backtrack& one = *wire.add_backtracks();

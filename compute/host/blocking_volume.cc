@@ -15,10 +15,6 @@ constexpr Duration kHoldPoll = Duration::Millis(1);
 
 absl::Status ProcessIsDead() { return absl::CancelledError("the process is dead"); }
 
-std::optional<quorum::VolumeSpace> SpaceOf(const VolumeCore& core) {
-  return core.writer() == nullptr ? std::nullopt : core.writer()->Space();
-}
-
 }  // namespace
 
 // What a call waits for. Written before the event is set, and never after.
@@ -144,7 +140,7 @@ absl::Status BlockingVolume::ChangeManifest(
       outcome.reset();
       if (!deadline.has_value()) deadline = now + volume.commit_timeout();
       // Full disks refuse commits, but still store a manifest.
-      const auto space = SpaceOf(core);
+      const auto space = volume.Space();
       const bool is_full = space.has_value() && space->headroom.until_full == 0;
       if (const absl::Status why = volume.WhyNoCommit(now); !why.ok() && !is_full) {
         outcome = why;
@@ -402,7 +398,7 @@ uint64_t BlockingVolume::pages_with_pg() const {
 
 std::optional<quorum::VolumeSpace> BlockingVolume::FreeSpace() const {
   std::optional<quorum::VolumeSpace> space;
-  Look([&](const PagedVolume& volume) { space = SpaceOf(volume.core()); });
+  Look([&](const PagedVolume& volume) { space = volume.Space(); });
   return space;
 }
 

@@ -23,6 +23,7 @@
 #include "compute/repair/repair_registers.h"
 #include "compute/repair/survey.h"
 #include "process/status_macros.h"
+#include "proto/release.h"
 #include "proto/repair_codec.h"
 #include "quorum/lease.h"
 #include "quorum/log/record.h"
@@ -67,6 +68,33 @@ absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
 absl::Status RecordSnapshotUse(RegisterClient& registers, const VolumeEntry& entry) {
   const absl::Status recorded = RecordUse(registers, entry);
   return absl::IsNotFound(recorded) ? recorded : absl::OkStatus();
+}
+
+TimelineId ReplacedBy(const CloneSpec& spec) {
+  return spec.policy.has_value() ? spec.policy->moved_from : TimelineId();
+}
+
+VolumePolicy PolicyOfClone(const CloneSpec& spec, const VolumeEntry& parent,
+                           const backtrack::Cloned& cloned) {
+  const std::optional<SnapshotInfo>& source = parent.policy.snapshot;
+  VolumePolicy policy = spec.policy.value_or(
+      VolumePolicy{.parent = source.has_value() ? source->volume : parent.name,
+                   .created_ms = WallClockNow().value() / 1'000,
+                   .id = spec.id,
+                   .parent_id = source.has_value() ? source->volume_id : parent.id()});
+  policy.rewinds = std::max(policy.rewinds, parent.policy.rewinds);
+  if (policy.snapshot.has_value()) {
+    policy.snapshot->timeline = source.has_value() ? source->timeline : parent.timeline;
+    policy.snapshot->lsn = cloned.forked_at.lsn;
+    policy.snapshot->commit_us = cloned.forked_at.time.value();
+    // A late one has commits from after its period began.
+    if (int64_t& time_ms = policy.snapshot->time_ms;
+        policy.snapshot->kind == SnapshotKind::kAutomatic)
+      time_ms = std::max(time_ms, (policy.snapshot->commit_us + 999) / 1'000);
+  } else if (spec.policy.has_value()) {
+    policy.moved_to = cloned.manifest.timeline;
+  }
+  return policy;
 }
 
 // Where to fork a volume that this process need not have open.
@@ -133,6 +161,8 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   entry.replication = options.replication;
   entry.policy.created_ms = WallClockNow().value() / 1'000;
   entry.policy.id = entry.id();
+  entry.policy.snapshots_ms = options.snapshots_ms;
+  entry.policy.max_bytes = options.max_bytes;
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();
@@ -173,11 +203,19 @@ absl::StatusOr<std::string> ClusterClient::MarkName(const std::string& name) {
   });
 }
 
+// A timeline counts as dropped once its name points elsewhere, so a move records that first.
+absl::StatusOr<std::string> ClusterClient::PrepareName(const CloneSpec& spec) {
+  if (ReplacedBy(spec) == TimelineId()) return MarkName(spec.name);
+  RETURN_IF_ERROR(RecordDrop(registers_, ReplacedBy(spec), spec.name, kNameTimeout));
+  return registers_.Decide(NameKey(spec.name), kNameTimeout);
+}
+
 absl::Status ClusterClient::RegisterName(const VolumeEntry& entry, const std::string& before,
                                          const std::vector<quorum::Membership>& pgs) {
   absl::Status refused;
   const auto change = [&](const std::string& now) {
-    auto value = RegisterVolume(now, before, entry);
+    auto value = entry.policy.moved_from == TimelineId() ? RegisterVolume(now, before, entry)
+                                                         : MoveName(now, before, entry);
     refused = value.status();
     return value;
   };
@@ -194,7 +232,11 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   if (auto may = nodes_->Require(Role::kWriter, "cloning a volume"); !may.ok()) return may;
   const auto parent = Find(spec.parent);
   if (!parent.ok()) return parent.status();
-  RETURN_IF_ERROR(CheckNameIsFree(spec.name));
+  if (ReplacedBy(spec) == TimelineId()) RETURN_IF_ERROR(CheckNameIsFree(spec.name));
+  if (spec.policy.has_value() && Condition().level < proto::kSnapshotLevel) {
+    return absl::FailedPreconditionError(
+        "snapshots need the cluster's upgrade to be finished: hexad upgrade --finish");
+  }
 
   backtrack::CloneOptions options;
   options.parent = parent->NamedManifest();
@@ -203,11 +245,15 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
     ASSIGN_OR_RETURN(const backtrack::ForkTarget fork, ForkTargetAt(*this, *parent, *time));
     std::visit([&options](const auto& at) { options.at = at; }, fork);
   }
+  // If `hexad recover` had to cut the snapshot, this fails instead of giving an older state.
+  if (const auto& snapshot = parent->policy.snapshot)
+    options.at = snapshot->lsn.IsNone() ? backtrack::CloneTarget() : snapshot->lsn;
   options.timeline = TimelineId(RandomNumber());
   options.name = spec.name;
+  options.retention = spec.retention;
   options.at_least = spec.at_least;
   options.seed = RandomNumber();
-  ASSIGN_OR_RETURN(const std::string before, MarkName(spec.name));
+  ASSIGN_OR_RETURN(const std::string before, PrepareName(spec));
   CloneOutcome made = RunClone(nodes_, options);
   if (FinishRecovery(spec.parent, made.status)) made = RunClone(nodes_, options);
   if (!made.status.ok()) {
@@ -220,13 +266,11 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   entry.timeline = manifest.timeline;
   entry.retention = manifest.retention;
   entry.replication = manifest.replication;
-  entry.policy = {.parent = spec.parent,
-                  .created_ms = WallClockNow().value() / 1'000,
-                  .id = spec.id,
-                  .parent_id = parent->id()};
+  entry.policy = PolicyOfClone(spec, *parent, *made.cloned);
   entry.policy.id = entry.id();
   entry.backtrack_times.clear();
   RETURN_IF_ERROR(RegisterName(entry, before, manifest.pgs));
+  if (spec.policy.has_value()) return ClonedVolume{std::move(entry), made.cloned->forked_at};
   // A parent that has expired just now had no child yet, and the clone does not need its name.
   if (auto used = RecordUse(registers_, *parent); !used.ok() && !absl::IsNotFound(used))
     return used;
@@ -263,13 +307,35 @@ absl::StatusOr<VolumeEntry> ClusterClient::Find(const std::string& name) {
 }
 
 absl::StatusOr<std::vector<VolumeEntry>> ClusterClient::List() {
+  return ListEntries(/*snapshots=*/false);
+}
+
+absl::StatusOr<std::vector<VolumeEntry>> ClusterClient::ListSnapshots() {
+  return ListEntries(/*snapshots=*/true);
+}
+
+// A third of the nodes can be full without stopping writes.
+ClusterCondition ClusterClient::Condition() {
+  const auto nodes = DescribeNodes(false, kDescribeTimeout);
+  ClusterCondition condition;
+  size_t scarce = 0;
+  for (const v1::NodeDescription& node : nodes) {
+    condition.level = std::max(condition.level, node.level());
+    scarce += quorum::DiskSpace{node.free_share_bytes(), node.reserve_share_bytes()}.is_scarce();
+  }
+  condition.is_disk_scarce = 3 * scarce > nodes.size();
+  return condition;
+}
+
+absl::StatusOr<std::vector<VolumeEntry>> ClusterClient::ListEntries(bool snapshots) {
   const auto values = registers_.ReadAll(kNamePrefix, kDescribeTimeout);
   if (!values.ok()) return values.status();
   std::vector<VolumeEntry> entries;
   for (const auto& [key, value] : *values) {
     auto entry = DecodeName(key.substr(sizeof kNamePrefix - 1), value);
     if (!entry.ok()) return entry.status();
-    if (entry->has_value()) entries.push_back(**std::move(entry));
+    if (entry->has_value() && (*entry)->policy.snapshot.has_value() == snapshots)
+      entries.push_back(**std::move(entry));
   }
   return entries;
 }
@@ -357,11 +423,14 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
+  if (entry->policy.snapshot.has_value() && !options.read_only)
+    return absl::FailedPreconditionError(absl::StrCat(name, " is a snapshot; clone it to write"));
   if (options.backtrack && !options.read_only && options.claim.role == quorum::VolumeRole::kPrimary)
     may = CheckUnprotected(entry->policy, name);
   if (!may.ok()) return may;
   nodes_->directory->Refresh();
   OpenOptions cached = options;
+  cached.writer.yields_space = entry->policy.is_branch();
   if (const auto* time =
           options.backtrack ? std::get_if<CommitTime>(&*options.backtrack) : nullptr) {
     ASSIGN_OR_RETURN(cached.backtrack, ForkTargetAt(*this, *entry, *time));

@@ -30,12 +30,17 @@ class ClusterClient final : public Cluster {
   absl::StatusOr<VolumeEntry> Find(const std::string& name) override;
   absl::StatusOr<int> DropOrphanClones() override;
   absl::StatusOr<std::vector<VolumeEntry>> List() override;
+  absl::StatusOr<std::vector<VolumeEntry>> ListSnapshots() override;
+  ClusterCondition Condition() override;
   absl::Status Drop(const std::string& name, bool force) override;
   absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string& name,
                                                const OpenOptions& options) override;
   absl::Status ReturnLease(const std::string& name, EpochId epoch) override;
 
  private:
+  absl::StatusOr<std::vector<VolumeEntry>> ListEntries(bool snapshots);
+  // What the name's register holds before a clone is made.
+  absl::StatusOr<std::string> PrepareName(const CloneSpec& spec);
   absl::Status CheckNameIsFree(const std::string& name);  // ALREADY_EXISTS
   // The two steps of a creator (compute/host/volume_names.h). A refusal deletes the segments in `pgs`.
   absl::StatusOr<std::string> MarkName(const std::string& name);

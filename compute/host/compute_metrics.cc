@@ -150,6 +150,13 @@ class VolumePart {
     Set("commits_waiting", "Commits waiting for durability", s.commits_waiting);
     Set("cache_bytes", "Page images in the cache", s.cache_bytes);
     Set("unsent_bytes", "Log queued in the process", s.unsent_bytes);
+    const int64_t asked_ms = status.manifest.retention.window_ms;
+    Set("retention_seconds", "The retention window that is set", asked_ms / 1'000);
+    Set("history_seconds", "That window, or what the log limit leaves of it",
+        status.ShortenedWindow().value_or(Duration::Millis(asked_ms)).millis() / 1'000);
+    Set("log_limit_bytes", "The log that the volume may retain now", status.log_limit_bytes);
+    Set("size_bytes", "Up to the highest page that this writer has seen",
+        status.pages_seen * status.manifest.page_size);
   }
 
   void WritePg(const quorum::PgDescription& pg) {

@@ -1,7 +1,7 @@
 // Clones that nobody named: their creator died between making and naming them (docs/internals/forks.md,
-// "Complete or absent"). They hold their parent's past, so whoever notices them drops them: at once
-// if their name belongs to another volume, otherwise when they have been without one for a minute,
-// which is longer than any creator takes.
+// "Complete or absent"). They hold their parent's past, so whoever notices them drops them after a
+// minute, which is longer than any creator takes. That also holds if another timeline has the name,
+// which may be about to move.
 #pragma once
 
 #include <functional>

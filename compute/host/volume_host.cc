@@ -57,7 +57,9 @@ VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry en
                  ? nullptr
                  : std::make_shared<LeaseHost>(nodes_, entry_.name, options_.lease, links_)),
       replica_(ReplicaFor(options_)),
-      volume_(CoreOptions(entry_, options_), options_.cache_bytes, replica_.get()) {}
+      volume_(CoreOptions(entry_, options_), options_.cache_bytes, replica_.get()) {
+  volume_.set_max_pages(entry_.policy.MaxPages(entry_.page_size));
+}
 
 VolumeHost::~VolumeHost() = default;
 

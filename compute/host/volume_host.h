@@ -42,6 +42,8 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
 
   absl::StatusOr<backtrack::CommitsAround> Locate(const backtrack::ForkTarget& target) override;
   absl::StatusOr<Backtracked> Backtrack(const backtrack::ForkTarget& target) override;
+  // It also reads the volume's size limit again.
+  absl::Status SetRetention(const quorum::Retention& retention) override;
   void PauseExpiry(Duration length) override;
   uint32_t page_size() const override { return entry_.page_size; }
   VolumeStatus Status() const override;

@@ -27,14 +27,21 @@ constexpr int kNodesThatMayHang = 2;  // one AZ
 constexpr Duration kLocateTimeout = Duration::Seconds(5);
 constexpr Duration kBacktrackTimeout = Duration::Seconds(20);
 
-// The protection may be newer than the opening.
-absl::Status CheckNameUnprotected(const std::shared_ptr<const ClusterNodes>& nodes,
-                                  const std::string& name) {
+// It may be newer than the opening.
+absl::StatusOr<VolumePolicy> ReadPolicy(const std::shared_ptr<const ClusterNodes>& nodes,
+                                        const std::string& name) {
   const auto value =
       RegisterClient(std::make_shared<GrpcNodeCalls>(nodes)).Peek(NameKey(name), kLocateTimeout);
   if (!value.ok()) return MakeUserError(UserError::kRetry, std::string(value.status().message()));
   const auto wire = ParseName(name, *value);
-  return wire.ok() ? CheckUnprotected(PolicyOf(*wire), name) : wire.status();
+  if (!wire.ok()) return wire.status();
+  return PolicyOf(*wire);
+}
+
+absl::Status CheckNameUnprotected(const std::shared_ptr<const ClusterNodes>& nodes,
+                                  const std::string& name) {
+  const auto policy = ReadPolicy(nodes, name);
+  return policy.ok() ? CheckUnprotected(*policy, name) : policy.status();
 }
 
 backtrack::KnownPast PastOf(const VolumeStatus& status) {
@@ -160,6 +167,16 @@ absl::StatusOr<Backtracked> VolumeHost::Backtrack(const backtrack::ForkTarget& t
   if (!wait->ended.status.ok()) return wait->ended.status;
   RecordBacktrack();
   return Backtracked{wait->ended.forked_at, wait->ended.first_left, wait->ended.newest_left};
+}
+
+absl::Status VolumeHost::SetRetention(const quorum::Retention& retention) {
+  const auto policy = ReadPolicy(nodes_, entry_.name);
+  if (!policy.ok()) return policy.status();
+  {
+    const Turn turn(*this);
+    volume_.set_max_pages(policy->MaxPages(entry_.page_size));
+  }
+  return BlockingVolume::SetRetention(retention);
 }
 
 void VolumeHost::PauseExpiry(Duration length) {

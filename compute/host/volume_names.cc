@@ -1,10 +1,12 @@
 #include "compute/host/volume_names.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "compute/core/user_error.h"
 #include "compute/host/backtrack_times.h"
+#include "process/status_macros.h"
 #include "proto/node.pb.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
@@ -77,6 +79,26 @@ absl::StatusOr<std::string> RegisterVolume(const std::string& now, const std::st
   return MakeUserError(
       UserError::kRetry,
       absl::StrCat("volume ", entry.name, " was dropped while it was being created; try again"));
+}
+
+absl::StatusOr<std::string> MoveName(const std::string& now, const std::string& before,
+                                     VolumeEntry entry) {
+  ASSIGN_OR_RETURN(const v1::NameValue wire, ParseName(entry.name, now));
+  ASSIGN_OR_RETURN(const v1::NameValue earlier, ParseName(entry.name, before));
+  const TimelineId owner = IsFreeName(now, wire) ? TimelineId() : TimelineId(wire.timeline());
+  if (owner == entry.timeline) return now;
+  const VolumePolicy move = std::exchange(entry.policy, PolicyOf(wire));
+  if (owner != move.moved_from || wire.move_fence() != earlier.move_fence()) {
+    return MakeUserError(UserError::kRetry,
+                         absl::StrCat("volume ", entry.name, " was changed meanwhile; try again"));
+  }
+  RETURN_IF_ERROR(CheckUnprotected(entry.policy, entry.name));
+  entry.policy.id = move.id;
+  entry.policy.rewinds = std::max(entry.policy.rewinds, move.rewinds) + 1;
+  entry.policy.moved_from = move.moved_from;
+  entry.policy.moved_to = entry.timeline;
+  entry.policy.is_copy = move.is_copy;
+  return EncodeEntry(entry);
 }
 
 }  // namespace hexad::compute

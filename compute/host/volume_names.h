@@ -4,7 +4,8 @@
 //   empty --MarkFreeName--> free --compaction--> empty
 //   free --RegisterVolume--> a volume's --FreeName--> free
 //   a volume's --ChangePolicy, RecordBacktrackTime--> the same volume's
-//   free --TakeNameFrom--> free, but no more as it was
+//   a volume's --MoveName--> the same volume's, on another timeline
+//   free or a volume's --TakeNameFrom--> the same, but no more as it was
 //
 // A name that is free again is never free in the same way: each time it says with a new random
 // number from whom it was taken. So a creator, who must find the name exactly as it was
@@ -32,5 +33,10 @@ std::string EncodeEntry(const VolumeEntry& entry);
 // volume was made: then somebody may have dropped the volume.
 absl::StatusOr<std::string> RegisterVolume(const std::string& now, const std::string& before,
                                            const VolumeEntry& entry);
+// Gives the name of timeline `entry.policy.moved_from` to `entry`. The volume keeps its policy, apart from
+// what `entry` says about the move. PERMISSION_DENIED if it is protected. UNAVAILABLE if it was dropped,
+// moved or fenced since `before`.
+absl::StatusOr<std::string> MoveName(const std::string& now, const std::string& before,
+                                     VolumeEntry entry);
 
 }  // namespace hexad::compute

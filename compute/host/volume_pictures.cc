@@ -40,6 +40,7 @@ VolumeStatus VolumeHost::Status() const {
   status.history = core.history();
   status.reason = core.reason();
   status.pages_seen = volume_.pages_seen();
+  status.log_limit_bytes = core.log_limit_bytes();
   status.pgs = core.Describe();
   status.reads = volume_.pages().read_statistics();
   if (cache_file_ != nullptr && cache_file_->IsHung())

@@ -106,6 +106,8 @@ void Tell(const VolumeStatus& status, v1::VolumeState* out) {
         std::max(status.manifest.retained_from, status.manifest.replication.complete_from).value());
     history->set_retention_window_ms(status.manifest.retention.window_ms);
     history->set_retention_log_bytes(status.manifest.retention.log_bytes);
+    history->set_log_limit_bytes(status.log_limit_bytes);
+    history->set_is_log_limited(status.ShortenedWindow().has_value());
   }
   for (size_t i = 0; i < status.pgs.size(); ++i) {
     const uint32_t write = i < status.manifest.pgs.size() ? status.manifest.pgs[i].write : 0;

@@ -100,7 +100,7 @@ absl::StatusOr<Backtracked> Database::Backtrack(const backtrack::ForkTarget& tar
   return done;
 }
 
-absl::StatusOr<Snapshot> Database::Begin(SnapshotKind kind) {
+absl::StatusOr<Snapshot> Database::Begin(SnapshotAt kind) {
   if (fixed_ != nullptr) return Snapshot{fixed_->read_point(), 1, fixed_};
   if (is_replica()) return BeginOnReplica();
   for (;;) {
@@ -117,7 +117,7 @@ absl::StatusOr<Snapshot> Database::Begin(SnapshotKind kind) {
         }
         const Lsn durable = view->read_point();
         pending_.DurableUpTo(durable);
-        const Lsn read_point = kind == SnapshotKind::kDurable ? durable : newest_;
+        const Lsn read_point = kind == SnapshotAt::kDurable ? durable : newest_;
         return Snapshot{read_point, lineage_, std::move(view)};
       }
     }

@@ -34,7 +34,7 @@
 
 namespace hexad::compute {
 
-enum class SnapshotKind : uint8_t {
+enum class SnapshotAt : uint8_t {
   kNewest,   // the newest commit: what a writer needs. What it shows may not be durable yet.
   kDurable,  // the newest durable commit: nobody has to wait for anything
 };
@@ -64,7 +64,7 @@ class Database {
 
   // May wait, after the volume has changed beneath, until its newest commit is durable: RETRY if it
   // is not in time.
-  absl::StatusOr<Snapshot> Begin(SnapshotKind kind);
+  absl::StatusOr<Snapshot> Begin(SnapshotAt kind);
   // The page as of the snapshot. RETRY: the snapshot's lineage has ended.
   absl::StatusOr<std::string> Read(PageNo page, const Snapshot& snapshot);
   // RETRY: the lineage has ended, even if no transaction has noticed yet.

@@ -1,5 +1,6 @@
 #include "compute/repair/catalog.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -19,6 +20,46 @@ std::string Freed(TimelineId from, uint64_t random) {
   wire.set_timeline(from.value());
   wire.set_freed(random == 0 ? 1 : random);
   return wire.SerializeAsString();
+}
+
+// A kind of a later release counts as named, which nothing deletes by itself.
+SnapshotInfo SnapshotOf(const v1::NameValue::Policy::Snapshot& wire) {
+  constexpr int64_t kLatestMs = int64_t{1} << 42;
+  const bool is_known = wire.kind() <= static_cast<uint32_t>(SnapshotKind::kDropped);
+  return {
+      .kind = is_known ? static_cast<SnapshotKind>(wire.kind()) : SnapshotKind::kNamed,
+      .name = wire.name(),
+      .volume_id = VolumeId(wire.volume_id()),
+      .volume = wire.volume(),
+      .time_ms = std::clamp<int64_t>(wire.time_ms(), 0, kLatestMs),
+      .expires_ms = std::clamp<int64_t>(wire.expires_ms(), 0, kLatestMs),
+      .timeline = TimelineId(wire.timeline()),
+      .lsn = Lsn(wire.lsn()),
+      .commit_us = wire.commit_us(),
+      .sequence = wire.sequence(),
+      .log_bytes = wire.log_bytes(),
+      .recent_log_bytes = wire.recent_log_bytes(),
+      .burst = static_cast<Burst>(std::min(wire.burst(), static_cast<uint32_t>(Burst::kSudden))),
+      .group = wire.group(),
+      .server = wire.server()};
+}
+
+void SetSnapshot(const SnapshotInfo& snapshot, v1::NameValue::Policy::Snapshot& wire) {
+  wire.set_kind(static_cast<uint32_t>(snapshot.kind));
+  wire.set_name(snapshot.name);
+  wire.set_volume_id(snapshot.volume_id.value());
+  wire.set_volume(snapshot.volume);
+  wire.set_time_ms(snapshot.time_ms);
+  wire.set_expires_ms(snapshot.expires_ms);
+  wire.set_timeline(snapshot.timeline.value());
+  wire.set_lsn(snapshot.lsn.value());
+  wire.set_commit_us(snapshot.commit_us);
+  wire.set_sequence(snapshot.sequence);
+  wire.set_log_bytes(snapshot.log_bytes);
+  wire.set_recent_log_bytes(snapshot.recent_log_bytes);
+  wire.set_burst(static_cast<uint32_t>(snapshot.burst));
+  wire.set_group(snapshot.group);
+  wire.set_server(snapshot.server);
 }
 
 absl::StatusOr<std::set<TimelineId>> ReadDrops(RegisterClient& registers,
@@ -65,7 +106,17 @@ VolumePolicy PolicyOf(const v1::NameValue& wire) {
                       .used_ms = stored.used_ms(),
                       .uses = stored.uses(),
                       .id = VolumeId(stored.id()),
-                      .parent_id = VolumeId(stored.parent_id())};
+                      .parent_id = VolumeId(stored.parent_id()),
+                      .snapshots_ms = stored.snapshots_ms(),
+                      .max_bytes = stored.max_bytes(),
+                      .inherited_pages = stored.inherited_pages(),
+                      .rewinds = stored.rewinds(),
+                      .moved_from = TimelineId(stored.moved_from()),
+                      .moved_to = TimelineId(stored.moved_to()),
+                      .is_copy = stored.is_copy()};
+  for (const auto& event : stored.events())
+    policy.events.push_back({event.time_ms(), event.who(), event.what()});
+  if (stored.has_snapshot()) policy.snapshot = SnapshotOf(stored.snapshot());
   if (!policy.IsValid()) policy.created_ms = policy.expire_ms = policy.used_ms = 0;
   return policy;
 }
@@ -81,6 +132,21 @@ void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire) {
   stored.set_uses(policy.uses);
   stored.set_id(policy.id.value());
   stored.set_parent_id(policy.parent_id.value());
+  stored.set_snapshots_ms(policy.snapshots_ms);
+  stored.set_max_bytes(policy.max_bytes);
+  stored.set_inherited_pages(policy.inherited_pages);
+  stored.set_rewinds(policy.rewinds);
+  stored.set_moved_from(policy.moved_from.value());
+  stored.set_moved_to(policy.moved_to.value());
+  stored.set_is_copy(policy.is_copy);
+  stored.clear_events();
+  for (const VolumeEvent& event : policy.events) {
+    v1::NameValue::Policy::Event& added = *stored.add_events();
+    added.set_time_ms(event.time_ms);
+    added.set_who(event.who);
+    added.set_what(event.what);
+  }
+  if (policy.snapshot.has_value()) SetSnapshot(*policy.snapshot, *stored.mutable_snapshot());
 }
 
 bool IsObsolete(const std::string& key, const std::string& value,
@@ -107,12 +173,13 @@ absl::StatusOr<std::string> MarkFreeName(const std::string& now, const std::stri
 
 absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,
                                          TimelineId timeline, uint64_t random) {
-  const auto wire = ParseName(name, now);
+  auto wire = ParseName(name, now);
   if (!wire.ok()) return wire.status();
   const bool names_it = !now.empty() && TimelineId(wire->timeline()) == timeline;
   if (!IsFreeName(now, *wire)) {
-    if (!names_it) return now;  // its creator has missed another volume's coming
-    return absl::AlreadyExistsError(absl::StrCat("the clone has its name, ", name));
+    if (names_it) return absl::AlreadyExistsError(absl::StrCat("the clone has its name, ", name));
+    wire->set_move_fence(random);  // the name may be about to move to it
+    return wire->SerializeAsString();
   }
   return names_it ? now : Freed(timeline, random);
 }

@@ -12,13 +12,14 @@
 namespace hexad::compute {
 
 RepairThread::RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOptions options,
-                           RepairMetrics metrics, bool needs_current_file)
+                           RepairMetrics metrics, bool needs_current_file, Duration snapshot_period)
     : nodes_(std::move(nodes)),
       needs_current_file_(needs_current_file),
       calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
       repairer_(calls_, options),
       metrics_(metrics),
       empty_commits_(nodes_),
+      snapshots_(nodes_, snapshot_period),
       thread_([this] { Run(); }) {}
 
 RepairThread::~RepairThread() {
@@ -41,6 +42,7 @@ void RepairThread::Run() {
     if (calls_->stopped()) return;
     Log(turn);
     empty_commits_.Add(turn.need_commit);
+    snapshots_.Observe(turn.state.view);
     const auto waits = std::ranges::count_if(turn.state.plan.waits, [](const RepairWait& wait) {
       return wait.reason != RepairWait::Reason::kFilling;
     });

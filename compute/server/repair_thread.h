@@ -10,6 +10,7 @@
 #include "compute/io/grpc_node_calls.h"
 #include "compute/repair/repairer.h"
 #include "compute/server/empty_commits.h"
+#include "compute/server/snapshot_keeper.h"
 
 namespace hexad::compute {
 
@@ -18,7 +19,8 @@ class RepairThread {
   // With `needs_current_file`, it repairs nothing while the cluster file is outdated
   // (compute/io/cluster_file_check.h).
   RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOptions options,
-               RepairMetrics metrics, bool needs_current_file = false);
+               RepairMetrics metrics, bool needs_current_file = false,
+               Duration snapshot_period = kSnapshotPeriod);
   // Interrupts the turn that is under way.
   ~RepairThread();
   RepairThread(const RepairThread&) = delete;
@@ -34,6 +36,7 @@ class RepairThread {
   Repairer repairer_;
   RepairMetrics metrics_;
   EmptyCommits empty_commits_;
+  SnapshotKeeper snapshots_;
   std::set<std::string> troubles_;  // of the last turn: each is logged once
   std::thread thread_;
 };

@@ -68,6 +68,7 @@ void VolumeChecks::NoteLeft(const std::string& name, EpochId epoch) {
 OpenOptions VolumeChecks::ForClient(const std::string& name) {
   OpenOptions options;
   options.automatic = true;
+  options.read_only = IsSnapshotVolumeName(name);
   EpochId own;
   {
     const absl::MutexLock lock(&mutex_);

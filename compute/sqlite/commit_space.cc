@@ -1,7 +1,9 @@
 #include "compute/sqlite/commit_space.h"
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
@@ -41,23 +43,30 @@ bool MayDelete(uint64_t freed_pages, const Mtr& mtr, quorum::Headroom after) {
   return mtr.bytes() <= freed_pages * bytes_per_page + kDeletionOverheadPages * mtr.page_size();
 }
 
+absl::Status NoSpaceForTransaction(const std::string& why) {
+  absl::Status refused = absl::ResourceExhaustedError(why);
+  refused.SetPayload(kDiskSpacePayload, absl::Cord());
+  return refused;
+}
+
 }  // namespace
 
 absl::Status CheckCommitSpace(const Volume& volume, const WriteWindow& window, const Mtr& mtr) {
   const std::optional<quorum::VolumeSpace> space = volume.FreeSpace();
   if (!space.has_value() || mtr.empty()) return absl::OkStatus();
+  const int64_t added = PagesAdded(window);
+  if (added > 0 && std::cmp_greater(PagesInUse(window.pages().at(PageNo(0)).now), space->max_pages))
+    return NoSpaceForTransaction(
+        "the volume has reached its --max-size; hexad volume retain raises it");
   const quorum::Headroom after =
       space->headroom.AfterLog(space->unacknowledged_bytes + mtr.bytes());
   const quorum::SpaceState state = after.state();
   if (state == quorum::SpaceState::kOk) return absl::OkStatus();
-  const int64_t added = PagesAdded(window);
   const bool frees = added < 0 && MayDelete(static_cast<uint64_t>(-added), mtr, after);
   if (frees || (state == quorum::SpaceState::kLow && added <= 0)) return absl::OkStatus();
-  absl::Status refused = absl::ResourceExhaustedError(
+  return NoSpaceForTransaction(
       absl::StrCat("the storage nodes have too little disk space for this transaction's ",
                    mtr.bytes(), " bytes. DROP TABLE still works; hexad status shows which nodes"));
-  refused.SetPayload(kDiskSpacePayload, absl::Cord());
-  return refused;
 }
 
 }  // namespace hexad::compute

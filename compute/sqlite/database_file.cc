@@ -42,7 +42,7 @@ class DatabaseFile::Borrowed {
  public:
   explicit Borrowed(DatabaseFile& file) : file_(file) {
     if (file.snapshot_.has_value()) return;
-    auto begun = file.database_->Begin(SnapshotKind::kDurable);
+    auto begun = file.database_->Begin(SnapshotAt::kDurable);
     status_ = begun.status();
     if (begun.ok()) file.snapshot_ = *std::move(begun);
     borrowed_ = begun.ok();
@@ -76,7 +76,7 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
     unconfirmed_.lineage = unconfirmed_.lineage.value_or(begun->lineage);
     schema_lineage_ = begun->lineage;
     snapshot_ = *std::move(begun);
-    const bool is_durable = kind_ == SnapshotKind::kDurable || database_->is_replica();
+    const bool is_durable = kind_ == SnapshotAt::kDurable || database_->is_replica();
     of_snapshot_ = is_durable ? Lsn::None() : snapshot_->read_point;
     seen_ = std::max(seen_, of_snapshot_);
     lock_ = lock;

@@ -47,7 +47,7 @@ class DatabaseFile {
 
   const Database& database() const { return *database_; }
   // What the next transaction reads.
-  void set_snapshot_kind(SnapshotKind kind) { kind_ = kind; }
+  void set_snapshot_kind(SnapshotAt kind) { kind_ = kind; }
   // SQLite keeps the schema from one transaction to the next while a number in the header is the
   // same. After a backtrack that number counts again, over other tables. Who has asked for it is
   // told so instead of being given the first lock (kOldSchema), until it has made SQLite forget.
@@ -130,7 +130,7 @@ class DatabaseFile {
 
   const std::shared_ptr<Database> database_;
   const uint32_t page_size_;
-  SnapshotKind kind_ = SnapshotKind::kNewest;
+  SnapshotAt kind_ = SnapshotAt::kNewest;
   FileLock lock_ = FileLock::kNone;
   bool keeps_place_ = false;          // the writer's, from before it was locked
   std::optional<Snapshot> snapshot_;  // while there is a lock

@@ -205,6 +205,13 @@ absl::StatusOr<std::string> RecoveredName(const Plan& plan, const PlannedVolume&
   if (volume.fate == Fate::kGone) {
     return compute::FreeName(value, volume.name, entry.timeline, plan.to.value());
   }
+  const auto is_own_snapshot = [&entry](const auto& stored) {
+    if (!stored.first.starts_with(compute::kNamePrefix)) return false;
+    const auto other = compute::DecodeName(entry.name, stored.second).value_or(std::nullopt);
+    return other && other->policy.snapshot && other->policy.snapshot->volume_id == entry.id();
+  };
+  // Without a stored id, they name it by the timeline that it is losing.
+  if (std::ranges::any_of(plan.registers, is_own_snapshot)) entry.policy.id = entry.id();
   entry.timeline = volume.clone;
   return compute::EncodeEntry(entry);
 }

@@ -15,6 +15,7 @@
 #include "control/status/slow_nodes.h"
 #include "control/status/space_usage.h"
 #include "control/status/unhealthy_copies.h"
+#include "control/volume_view.h"
 #include "quorum/base/types.h"
 
 namespace hexad::control {
@@ -224,7 +225,8 @@ void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
   volume.vcl = said.vcl();
   if (said.has_reads()) volume.reads = ReadStatisticsOf(said.reads());
   volume.retained_from = said.history().retained_from();
-  volume.retained_log_limit = said.history().retention_log_bytes();
+  volume.retained_log_limit = LogLimitOf(said.history());
+  volume.is_log_limited = said.history().is_log_limited();
   for (const v1::Lease& lease : said.leases()) {
     volume.leases.push_back({lease.read_point(), lease.ends_in_ms()});
   }
@@ -364,9 +366,34 @@ void AddComputes(const Cluster& cluster, process::Millis patience, ClusterStatus
                    "?target_session_attrs=read-write&connect_timeout=2");
 }
 
+void AssignSnapshots(ClusterStatus& picture) {
+  std::map<compute::VolumeId, std::vector<compute::SnapshotInfo>> by_owner;
+  for (const auto& [timeline, snapshot] : picture.snapshots) {
+    const bool is_dropped = snapshot.kind == compute::SnapshotKind::kDropped;
+    (is_dropped ? picture.dropped : by_owner[snapshot.volume_id]).push_back(snapshot);
+  }
+  for (VolumePicture& volume : picture.volumes) {
+    const compute::VolumeId id = volume.policy.id != compute::VolumeId()
+                                     ? volume.policy.id
+                                     : compute::VolumeId(volume.timeline);
+    volume.snapshots = std::move(by_owner[id]);
+    std::ranges::sort(volume.snapshots, {}, &compute::SnapshotInfo::time_ms);
+    // Its drop was interrupted.
+    std::erase_if(picture.dropped, [id](const auto& last) { return last.volume_id == id; });
+  }
+  std::ranges::sort(picture.dropped, {}, &compute::SnapshotInfo::time_ms);
+}
+
 void NameParents(ClusterStatus& picture) {
   for (VolumePicture& volume : picture.volumes) {
+    const bool has_moved = volume.policy.moved_to == TimelineId(volume.timeline);
+    if (has_moved && !volume.policy.is_branch()) volume.parent_timeline = 0;
     if (volume.parent_timeline == 0) continue;
+    const auto snapshot = picture.snapshots.find(volume.parent_timeline);
+    if (has_moved || snapshot != picture.snapshots.end()) {
+      volume.parent = volume.policy.parent + (has_moved ? "" : "@" + snapshot->second.name);
+      continue;
+    }
     const auto parent =
         std::ranges::find(picture.volumes, volume.parent_timeline, &VolumePicture::timeline);
     volume.parent =
@@ -403,8 +430,13 @@ ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& option
   if (options.with_writers) AddComputes(cluster, options.patience, picture);
   for (const auto& [name, value] : answers.names.values) {
     if (repairs.IsUnnamed(value.timeline())) continue;
-    picture.volumes.push_back(VolumeFromSegments(name, value, {spec, said, repairs}, picture));
+    if (value.policy().has_snapshot()) {
+      picture.snapshots[value.timeline()] = *compute::PolicyOf(value).snapshot;
+    } else {
+      picture.volumes.push_back(VolumeFromSegments(name, value, {spec, said, repairs}, picture));
+    }
   }
+  AssignSnapshots(picture);
   NameParents(picture);
   AddSpaceUsage(said, picture);
   std::vector<NodeTimes> times(said.size());

@@ -261,7 +261,9 @@ struct VolumePicture {
   uint64_t shared_bytes = 0;
   // It can go back to this LSN and later; 0: not known.
   uint64_t retained_from = 0;
-  int64_t retained_time_us = 0;        // of that commit; 0: not known
+  int64_t retained_time_us = 0;  // of that commit; 0: not known
+  bool is_log_limited = false;   // the log limit has made its history shorter than the window
+  std::vector<compute::SnapshotInfo> snapshots = {};  // oldest first
   uint64_t retained_log_limit = 0;     // log that each node may keep, so that it can go back
   int64_t retention_window_ms = 0;     // 0: not known
   std::set<std::string> held_by = {};  // readers and unreleased clones that delay its GC
@@ -369,8 +371,14 @@ struct ClusterStatus {
   // a probe. It replaces the problem that follows from the process's state alone.
   std::map<std::string, process::Problem> diagnoses = {};
 
+  std::map<uint64_t, compute::SnapshotInfo> snapshots = {};  // by their own timelines
+  std::vector<compute::SnapshotInfo> dropped = {};           // volumes that are kept, oldest first
+
   std::vector<std::string> UpNodes() const;
 };
+
+// On each copy: old pages that the volume's snapshots or clones read, on all timelines that it has had.
+uint64_t BytesHeldForSnapshots(const ClusterStatus& cluster, compute::VolumeId volume);
 
 // OK if so few founders are silent or abstain that every volume's name must have been seen; else UNAVAILABLE, in
 // the user's words.

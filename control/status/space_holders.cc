@@ -32,7 +32,8 @@ std::vector<SpaceHolder> HoldersOf(const VolumePicture& volume, const SpaceUsage
   SpaceHolder for_clones{
       usage.clone_bytes,
       absl::StrCat("old pages", of, " for clones", HolderList(ClonesOf(usage, cluster))),
-      "drop the clones that you no longer need: " + process::Command({"volume", "drop", "CLONE"})};
+      "drop the clones that you no longer need: " + process::Command({"volume", "drop", "CLONE"}) +
+          "; or snapshots: " + process::Command({"snapshot", "drop", "VOLUME", "NAME"})};
   if (usage.dropped) return {std::move(for_clones)};
   const std::string shorten =
       process::Command({"volume", "retain", volume.name, "--retention", "1s"}) +
@@ -68,6 +69,12 @@ std::set<std::string> ClonesOf(const SpaceUsage& usage, const ClusterStatus& clu
   std::set<std::string> clones;
   for (const VolumePicture& other : cluster.volumes) {
     if (usage.clones.contains(other.timeline)) clones.insert(other.name);
+  }
+  for (const auto& [timeline, snapshot] : cluster.snapshots) {
+    if (!usage.clones.contains(timeline)) continue;
+    const bool is_named = snapshot.kind == compute::SnapshotKind::kNamed;
+    clones.insert(is_named ? absl::StrCat(snapshot.volume, "@", snapshot.name)
+                           : absl::StrCat(NameOf(snapshot.kind), " snapshots"));
   }
   return clones;
 }

@@ -37,6 +37,18 @@ void AddCopyUsage(const v1::SegmentDescription& copy, SpaceUsage& sum) {
 
 }  // namespace
 
+uint64_t BytesHeldForSnapshots(const ClusterStatus& cluster, compute::VolumeId volume) {
+  std::set<uint64_t> timelines;
+  for (const auto& [own, snapshot] : cluster.snapshots) {
+    if (snapshot.volume_id == volume) timelines.insert(snapshot.timeline.value());
+  }
+  uint64_t bytes = 0;
+  for (const auto& [timeline, usage] : cluster.usage) {
+    if (timelines.contains(timeline)) bytes += usage.clone_bytes;
+  }
+  return bytes;
+}
+
 void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterStatus& picture) {
   std::map<std::pair<uint64_t, uint64_t>, RankedCopy> largest;
   std::map<uint64_t, std::set<std::string>> holders;

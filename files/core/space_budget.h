@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include "files/core/types.h"
 #include "quorum/base/disk_space.h"
 
 namespace hexad::compute::files {
@@ -24,6 +25,8 @@ class SpaceBudget {
 
   // The last report. Preallocated bytes count against growth, unless the mount uses the reserve.
   quorum::Headroom Reported(uint64_t preallocated_bytes) const;
+  // What the volume's own size limit leaves. Beyond it, a server still needs room for its log.
+  quorum::Headroom WithinLimit(const Space& files, uint32_t page_size) const;
   struct Estimate {
     quorum::SpaceState reported;
     quorum::SpaceState worst_case;

@@ -45,8 +45,9 @@ void DescribeSpace(fuse_req_t request, fuse_ino_t) {
         Space space = state.files.space();
         const uint64_t used = space.pages - space.free_pages;
         space.free_pages =
-            std::min(space.free_pages,
-                     state.budget.Reported(space.preallocated_bytes).until_low / page_size);
+            std::min({space.free_pages,
+                      state.budget.Reported(space.preallocated_bytes).until_low / page_size,
+                      state.budget.WithinLimit(space, page_size).until_low / page_size});
         space.pages = used + space.free_pages;
         return Answer<Space>{0, space};
       },

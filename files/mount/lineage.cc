@@ -46,18 +46,26 @@ Lsn LastBacktrack(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to) {
 }
 
 std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to,
-                            bool is_restored) {
+                            std::optional<bool> is_copy) {
   const quorum::Path& path = history.path;
   std::set<uint64_t> lsns;
   const bool just_backtracked = ListBacktracks(history, vdl, replayed_to, lsns);
-  const bool is_clone = is_restored || path.At(0).timeline != path.timeline();
+  const bool is_clone = is_copy.value_or(path.At(0).timeline != path.timeline());
   std::string line = absl::StrCat(path.timeline().value(), is_clone ? " true" : " false",
                                   just_backtracked ? " true" : " false");
   for (const uint64_t lsn : lsns) absl::StrAppend(&line, " ", lsn);
   return line;
 }
 
-absl::Status WriteLineage(const Volume& volume, const std::string& path) {
+bool IsCopy(const VolumeStatus& status, const VolumePolicy& policy) {
+  const TimelineId timeline = status.manifest.timeline;
+  if (policy.moved_to == timeline) return policy.is_copy;
+  const quorum::ReplicationState& state = status.manifest.replication;
+  const bool is_restored = !state.complete_from.IsNone() && state.family == TimelineId();
+  return is_restored || (status.history && status.history->path.At(0).timeline != timeline);
+}
+
+absl::Status WriteLineage(const Volume& volume, const VolumeEntry& entry, const std::string& path) {
   const VolumeStatus status = volume.Status();
   if (!status.history.has_value()) {
     return absl::UnavailableError(
@@ -65,9 +73,15 @@ absl::Status WriteLineage(const Volume& volume, const std::string& path) {
   }
   std::ofstream file(path);
   const quorum::ReplicationState& state = status.manifest.replication;
-  const bool is_restored = !state.complete_from.IsNone() && state.family == TimelineId();
-  file << DescribeLineage(*status.history, status.vdl, state.complete_from, is_restored) << '\n';
-  if (state.family != TimelineId()) file << state.family.value() << '\n';
+  const TimelineId timeline = status.manifest.timeline;
+  if (entry.timeline != timeline)
+    return absl::UnavailableError(absl::StrCat("volume ", status.name, " was replaced meanwhile"));
+  file << DescribeLineage(*status.history, status.vdl, state.complete_from,
+                          IsCopy(status, entry.policy))
+       << '\n'
+       << (state.family == TimelineId() ? timeline : state.family).value() << '\n'
+       << entry.id().value() << ' ' << entry.policy.rewinds << ' ' << std::boolalpha
+       << (entry.policy.moved_to == timeline) << '\n';
   file.close();
   if (file.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   return absl::OkStatus();

@@ -2,6 +2,7 @@
 // and only the opened volume knows it without a race.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -14,14 +15,17 @@ namespace hexad::compute::files {
 // Each LSN is the first one after a backtrack of this timeline, in ascending order. Restarts and path
 // folding do not change it. Abandoned backtracks are listed if anything was written after them: they
 // are then retained for as long as any earlier target is. Those up to `replayed_to` are left
-// out: a replayer undid only its own unpublished commits. A restored volume counts as a clone.
+// out: a replayer undid only its own unpublished commits. By default, the history tells a clone.
 std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to = Lsn(),
-                            bool is_restored = false);
+                            std::optional<bool> is_copy = std::nullopt);
 // The last LSN of that line; None() if it has none.
 Lsn LastBacktrack(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to);
 
-// Writes that line, and a second one with the volume's family if it was ever a mirror.
-// REQUIRES: the volume was just opened for writing.
-absl::Status WriteLineage(const Volume& volume, const std::string& path);
+// Whether the volume began as a clone or restore. After a move, its history no longer shows that.
+bool IsCopy(const VolumeStatus& status, const VolumePolicy& policy);
+
+// Writes that line; a second one with the volume's family, or its timeline if it was never a mirror; and
+// "ID REWINDS HAS_MOVED" (VolumePolicy). REQUIRES: the volume was just opened for writing.
+absl::Status WriteLineage(const Volume& volume, const VolumeEntry& entry, const std::string& path);
 
 }  // namespace hexad::compute::files

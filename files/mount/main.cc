@@ -145,7 +145,9 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   CommandLease lease(*opened, command, *events);
   if (absl::Status leased = lease.Acquire(); !leased.ok()) return NotStarted(leased);
   if (!flags.lineage_file.empty()) {
-    const absl::Status written = WriteLineage(*opened->volume, flags.lineage_file);
+    const auto entry = opened->cluster->Find(flags.open.volume);
+    const absl::Status written =
+        entry.ok() ? WriteLineage(*opened->volume, *entry, flags.lineage_file) : entry.status();
     if (!written.ok()) return {kFailed, written};
   }
 

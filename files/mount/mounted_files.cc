@@ -139,6 +139,14 @@ bool MountedFiles::MakeSpace(int& error) {
   }
 }
 
+SpaceBudget::Estimate MountedFiles::EstimateSpace(uint64_t request_bytes) {
+  const Space space = state_.files.space();
+  const SpaceBudget::Estimate disks = state_.budget.EstimateFor(
+      request_bytes, line_bytes_ + state_.files.changed_bytes(), space.preallocated_bytes);
+  const quorum::SpaceState own = state_.budget.WithinLimit(space, page_size()).state();
+  return {std::max(disks.reported, own), std::max(disks.worst_case, own)};
+}
+
 bool MountedFiles::AwaitSpace(SpaceBudget::Estimate disks, Request& request) {
   const Instant now = Now();
   if (disks.worst_case > disks.reported) {

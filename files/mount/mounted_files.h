@@ -198,9 +198,7 @@ class MountedFiles {
     const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
     bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
-    const SpaceBudget::Estimate disks = state_.budget.EstimateFor(
-        part == nullptr ? 0 : part->size, line_bytes_ + state_.files.changed_bytes(),
-        state_.files.space().preallocated_bytes);
+    const SpaceBudget::Estimate disks = EstimateSpace(part == nullptr ? 0 : part->size);
     // Refusing a rest would tear its write(). Write-back of a memory map is refused too: if it
     // waited, msync would hold the inode lock that unlink needs.
     state_.files.set_disk_state(is_rest ? quorum::SpaceState::kOk : disks.worst_case);
@@ -250,6 +248,7 @@ class MountedFiles {
   // For a change that got ENOSPC in the worst case. True: it waits, and Tick tries it again.
   bool AwaitSpace(SpaceBudget::Estimate disks, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  SpaceBudget::Estimate EstimateSpace(uint64_t request_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void UpdateBudget() ABSL_LOCKS_EXCLUDED(mutex_);
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // A window that is due waits for the rest of each write(), and none begins meanwhile: whoever syncs

@@ -107,6 +107,7 @@ absl::StatusOr<Lsn> LocalHost::Open(const std::string& volume) {
   options.read_only = std::ranges::any_of(
       launcher_->InState(ProcessState::kUp),
       [&](const std::string& name) { return record.FindNode(name) == nullptr; });
+  options.read_only |= compute::IsSnapshotVolumeName(volume);
   ASSIGN_OR_RETURN(const auto open, cluster->Open(volume, options));
   return open->vdl();
 }

@@ -13,6 +13,7 @@
 #include "compute/repair/catalog.h"
 #include "compute/repair/drops.h"
 #include "compute/repair/survey.h"
+#include "control/snapshots.h"
 #include "control/volume_policy.h"
 #include "launcher/runner/running_job.h"
 #include "launcher/server_files.h"
@@ -89,12 +90,9 @@ class BranchReaper {
   // All of them are newer than the branches' policies, so the volumes are listed again.
   absl::StatusOr<FactsByName> GatherFacts(const std::vector<VolumeEntry>& branches) {
     FactsByName facts;
-    ASSIGN_OR_RETURN(const auto volumes, engine_->List());
-    for (const VolumeEntry& branch : branches) {
-      facts[branch.name].has_child = std::ranges::any_of(volumes, [&](const VolumeEntry& volume) {
-        return volume.policy.IsCloneOf(branch.name, branch.policy);
-      });
-    }
+    ASSIGN_OR_RETURN(const auto children, control::Children::List(*engine_));
+    for (const VolumeEntry& branch : branches)
+      facts[branch.name].has_child = children.AnyOf(branch);
     ASSIGN_OR_RETURN(const auto jobs, jobs_.registers().List());
     for (const control::JobStatus& job : jobs) facts[job.id.volume].has_job = true;
     // A candidate runs while its host has a client, even an idle one of the pool.

@@ -282,6 +282,9 @@ absl::StatusOr<Branch> EnsureBranch(Launcher& launcher, BranchRequest request) {
     ASSIGN_OR_RETURN(branch.made, made);
   }
   RETURN_IF_ERROR(SettleExistingBranch(launcher, request, branch.made && plan.server));
+  const uint64_t old_max_bytes = plan.existing ? plan.existing->policy.max_bytes : 0;
+  if (request.max_bytes || (clones && old_max_bytes != 0))
+    RETURN_IF_ERROR(SetSizeLimit(launcher, name, request.max_bytes.value_or(old_max_bytes)));
   const int64_t old_expire_ms = plan.existing ? plan.existing->policy.expire_ms : 0;
   if (!request.expire_ms && old_expire_ms == 0) return branch;
   const auto volume = control::FindVolume(launcher.cluster(), name);
@@ -302,18 +305,7 @@ absl::StatusOr<servers::RunningServer> ServeBranch(Launcher& launcher,
       .engine = own.engine, .volume = branch.name(), .endpoint = endpoint};
   if (own.port == 0) {
     ASSIGN_OR_RETURN(const control::ServerSpec parent, FindServerSpec(launcher, branch.volume()));
-    const auto inherit = [](auto& setting, auto value, auto unset) {
-      if (!setting && value != unset) setting = value;
-    };
-    const control::EndpointSpec defaults;
-    servers::EndpointChange& change = request.endpoint;
-    inherit(change.replicas, parent.endpoint.replicas, defaults.replicas);
-    inherit(change.pool, parent.endpoint.pool, defaults.pool);
-    inherit(change.pause_after_ms, parent.endpoint.pause_after_ms, defaults.pause_after_ms);
-    if (change.replicas > 0)
-      inherit(change.max_lag_ms, parent.endpoint.max_lag_ms, defaults.max_lag_ms);
-    if (change.pool.value_or(false))
-      inherit(change.pool_size, parent.endpoint.pool_size, defaults.pool_size);
+    request.endpoint = ChangeFromDefaults(parent.endpoint, endpoint);
     request.cache = parent.cache;
   }
   PauseIfExpiring(launcher, request);

@@ -22,6 +22,7 @@ struct BranchRequest {
   std::optional<int64_t> expire_ms = {};   // 0: never. Default: as before
   OwnSettings own = {};                    // without SQL, the branch keeps what it has
   servers::GuardOverrides overrides = {};  // of a reset
+  std::optional<uint64_t> max_bytes = {};  // 0: no limit. Default: as before
 };
 
 struct BranchPlan {

@@ -86,6 +86,21 @@ absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launche
   return SaveStoppedServer(launcher, server);
 }
 
+absl::Status CopyServer(Launcher& launcher, const std::string& from, servers::SavedServer server) {
+  const auto known = CurrentSpec(launcher, from);
+  servers::InitScripts scripts;
+  if (!absl::IsNotFound(known.status())) {
+    RETURN_IF_ERROR(known.status());
+    ASSIGN_OR_RETURN(scripts, servers::ReadInitScripts(launcher.cluster(), from, *known));
+    ASSIGN_OR_RETURN(const servers::Engine* engine, servers::EngineOf(server));
+    // With the references, the server refuses to start instead of dropping a password.
+    server.spec.options = servers::SecretStore(launcher.dir().secrets_folder(), from)
+                              .Reveal(*engine, known->options)
+                              .value_or(known->options);
+  }
+  return SaveServerWithScripts(launcher, server, scripts).status();
+}
+
 absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone,
                            const OwnSettings& own) {
   const auto known = CurrentSpec(launcher, parent);

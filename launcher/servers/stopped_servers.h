@@ -21,6 +21,9 @@ absl::StatusOr<std::vector<std::string>> SaveServerWithScripts(Launcher& launche
                                                                servers::SavedServer& server,
                                                                servers::InitScripts scripts);
 
+// Saves `server` as stopped, with the options and scripts that the server of `from` has, if it has one.
+absl::Status CopyServer(Launcher& launcher, const std::string& from, servers::SavedServer server);
+
 // What a clone does not get from its parent.
 struct OwnSettings {
   std::string init_sql = {};

@@ -2,6 +2,9 @@
 //
 // A log cannot skip records: once the nodes refuse one, even a deletion waits behind it. So writers
 // refuse changes early, before they have LSNs, and leave a reserve for the changes that free space.
+//
+// As a disk fills, with R as its reserve, this gives way: branches at 2.5 R of free space, snapshots at
+// 2 R, the retention window at 1.5 R, and at R the growth of all data.
 #pragma once
 
 #include <algorithm>
@@ -42,6 +45,12 @@ struct Headroom {
     return {BytesAbove(until_low, stored), BytesAbove(until_full, stored),
             BytesAbove(with_reserve, stored)};
   }
+  // Half of the reserve, as long as the state is kOk.
+  constexpr uint64_t margin() const { return until_full - until_low; }
+  constexpr Headroom ForBranch() const {
+    return {BytesAbove(until_low, 3 * margin()), BytesAbove(until_full, 3 * margin()),
+            with_reserve};
+  }
   constexpr Headroom UsingReserve() const { return {with_reserve, with_reserve, with_reserve}; }
   constexpr SpaceState state() const {
     if (until_full == 0) return SpaceState::kFull;
@@ -60,12 +69,14 @@ struct DiskSpace {
     return {BytesAbove(free_bytes, reserve_bytes), BytesAbove(free_bytes, reserve_bytes / 2),
             BytesAbove(free_bytes, LogReserve(reserve_bytes) + for_deletions)};
   }
+  constexpr bool is_scarce() const { return free_bytes < 2 * reserve_bytes; }
   friend bool operator==(const DiskSpace&, const DiskSpace&) = default;
 };
 
 struct VolumeSpace {
   Headroom headroom;                  // on a write quorum of every PG
   uint64_t unacknowledged_bytes = 0;  // of log, which `headroom` may not include
+  uint64_t max_pages = UINT64_MAX;    // that the volume may use, by its own limit
 };
 
 }  // namespace hexad::quorum

@@ -71,7 +71,9 @@ absl::Status CheckVolumeName(std::string_view name);
 // hour of overwriting a small table may be a thousand times the table.
 struct Retention {
   int64_t window_ms = int64_t{60} * 60 * 1000;
-  uint64_t log_bytes = uint64_t{1} << 30;
+  // This value stands for a limit that follows the disks. Releases before 0.4.0 take it literally.
+  static constexpr uint64_t kAutomaticLog = uint64_t{1} << 30;
+  uint64_t log_bytes = kAutomaticLog;
   absl::Status Check() const;  // INVALID_ARGUMENT: a window below zero, or of centuries
   friend bool operator==(const Retention&, const Retention&) = default;
 };

@@ -205,7 +205,8 @@ Lsn VolumeWriter::CompleteTo(size_t pg_index, Lsn read_point) const {
 
 std::optional<VolumeSpace> VolumeWriter::Space() const {
   if (fenced_ || !space_.headroom().has_value()) return std::nullopt;
-  return VolumeSpace{*space_.headroom(), in_flight_bytes_};
+  const Headroom& headroom = *space_.headroom();
+  return VolumeSpace{options_.yields_space ? headroom.ForBranch() : headroom, in_flight_bytes_};
 }
 
 void VolumeWriter::Settle(size_t lane, LaneTurn& turn) {

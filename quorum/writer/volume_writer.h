@@ -193,6 +193,7 @@ struct WriterOptions {
   Duration heartbeat = Duration::Seconds(1);
   // Compress long payloads, and send boxcars of short ones in the short form (docs/reference/log-format.md).
   bool packs_log = false;
+  bool yields_space = false;  // it runs out of space before other writers (Headroom::ForBranch)
 };
 
 // Where an epoch starts: what an opening hands over.

@@ -10,6 +10,7 @@
 #include "control/admin_client.h"
 #include "control/cluster.h"
 #include "control/jobs/job_registers.h"
+#include "control/snapshots.h"
 #include "process/log_line.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
@@ -136,15 +137,14 @@ absl::StatusOr<bool> IsDueToExpire(const control::Connections& cluster, const Id
   ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
   ASSIGN_OR_RETURN(const compute::VolumeEntry branch, engine->Find(server.volume));
   if (!BranchExpiry::OverrulesServer(branch.policy, {}, server.unused_for)) return false;
-  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  ASSIGN_OR_RETURN(const auto children, control::Children::List(*engine));
   ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
   ASSIGN_OR_RETURN(const auto jobs, control::JobRegisters(nodes).List());
   const control::Cluster asked(cluster, std::make_shared<control::AdminClient>(cluster), {});
   BranchExpiry::Facts facts;
   facts.readers = GuardStateOf(VolumeReaders::Find(asked, server.local_readers).CheckNone(branch));
   for (const control::JobStatus& job : jobs) facts.has_job |= job.id.volume == branch.name;
-  for (const compute::VolumeEntry& volume : volumes)
-    facts.has_child |= volume.policy.IsCloneOf(branch.name, branch.policy);
+  facts.has_child = children.AnyOf(branch);
   return BranchExpiry::OverrulesServer(branch.policy, facts, server.unused_for);
 }
 

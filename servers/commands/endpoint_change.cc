@@ -7,6 +7,19 @@
 
 namespace hexad::servers {
 
+EndpointChange ChangeFromDefaults(const control::EndpointSpec& other, EndpointChange change) {
+  const auto inherit = [](auto& setting, auto value, auto unset) {
+    if (!setting && value != unset) setting = value;
+  };
+  const control::EndpointSpec defaults;
+  inherit(change.replicas, other.replicas, defaults.replicas);
+  inherit(change.pool, other.pool, defaults.pool);
+  inherit(change.pause_after_ms, other.pause_after_ms, defaults.pause_after_ms);
+  if (change.replicas > 0) inherit(change.max_lag_ms, other.max_lag_ms, defaults.max_lag_ms);
+  if (change.pool.value_or(false)) inherit(change.pool_size, other.pool_size, defaults.pool_size);
+  return change;
+}
+
 absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec) {
   control::EndpointSpec& endpoint = spec.endpoint;
   endpoint.replicas = change.replicas.value_or(endpoint.replicas);

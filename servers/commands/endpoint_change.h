@@ -19,6 +19,9 @@ struct EndpointChange {
   std::optional<int> pool_size = {};
 };
 
+// What gives a new server the settings `other`, except for those in `change`.
+EndpointChange ChangeFromDefaults(const control::EndpointSpec& other, EndpointChange change);
+
 // Assigns no port.
 absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec);
 absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change);

@@ -10,7 +10,7 @@
 
 namespace hexad::sim {
 
-using compute::SnapshotKind;
+using compute::SnapshotAt;
 using compute::UserError;
 
 namespace {
@@ -112,7 +112,7 @@ SqlFate SqlClients::Do(Client& client, const Transaction& transaction) {
 
 // Everything up to the commit; not SQLITE_OK: there will be none.
 int SqlClients::RunToCommit(Client& client, const Transaction& transaction, std::string& answer) {
-  client.file->set_snapshot_kind(SnapshotKind::kNewest);
+  client.file->set_snapshot_kind(SnapshotAt::kNewest);
   client.file->TakeSeen();
   // Most wait for their turn, as the endpoint does for them; the others may find it taken, or have
   // read what is not the newest any more.
@@ -151,7 +151,7 @@ SqlFate SqlClients::AwaitDurable(Client& client) {
 
 void SqlClients::Ask(Client& client) {
   const std::string query = DrawQuery(load_, prng_);
-  client.file->set_snapshot_kind(prng_.OneIn(2) ? SnapshotKind::kNewest : SnapshotKind::kDurable);
+  client.file->set_snapshot_kind(prng_.OneIn(2) ? SnapshotAt::kNewest : SnapshotAt::kDurable);
   client.file->TakeSeen();
   std::string newest;
   std::string own;

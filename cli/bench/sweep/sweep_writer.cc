@@ -34,8 +34,9 @@ absl::StatusOr<Duration> SweepWriter::Open(uint32_t pace_at_ack) {
   Close();
   ASSIGN_OR_RETURN(auto cluster, launcher::ConnectToNodes(launcher_.dir(), launcher::kBench));
   cluster_ = std::move(cluster);
-  RETURN_IF_ERROR(launcher::EnsureVolume(launcher_, *cluster_, name_,
-                                         {.page_size = kPageBytes, .retention = retention_}));
+  RETURN_IF_ERROR(launcher::EnsureVolume(
+      launcher_, *cluster_, name_,
+      {.page_size = kPageBytes, .retention = retention_, .snapshots_ms = -1}));
   compute::OpenOptions options;
   options.writer.pace_at_ack = pace_at_ack_ = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();

@@ -68,6 +68,15 @@ groups:
           summary: "{{ $labels.instance }} is near its disk reserve, or will reach it within six hours"
           description: Enlarge the disk, or free space. hexad volume list shows what uses it.
 
+      - alert: HexadHistoryShort
+        expr: max by (cluster, volume) (hexad_compute_retention_seconds - hexad_compute_history_seconds) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Volume {{ $labels.volume }} keeps less history than its retention asks for
+          description: Its log exceeds the limit. hexad volume retain shows the limit and the real window.
+
       - alert: HexadDiskFull
         expr: |
           last_over_time(hexad_node_free_bytes[1d]) < last_over_time(hexad_node_reserve_bytes[1d])

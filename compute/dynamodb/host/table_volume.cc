@@ -10,7 +10,7 @@
 namespace hexad::dynamodb {
 namespace {
 
-using compute::SnapshotKind;
+using compute::SnapshotAt;
 using compute::UserError;
 
 constexpr size_t kMaxWritesPerCommit = 64;
@@ -63,7 +63,7 @@ Store::Loaded TableVolume::ExchangeLoaded(Lsn read_point, Store::Loaded loaded) 
 }
 
 void TableVolume::Read(const Plan& plan, Done done) {
-  const auto snapshot = database_->Begin(SnapshotKind::kDurable);
+  const auto snapshot = database_->Begin(SnapshotAt::kDurable);
   if (!snapshot.ok()) return done(AsUserError(UserError::kRetry, snapshot.status()));
   SnapshotPages pages(*database_, *snapshot);
   Store store(pages, environment_.WallClockMs(), 0);
@@ -85,7 +85,7 @@ void TableVolume::NoteMisses(size_t misses) {
 }
 
 absl::Status TableVolume::DryRun(const Plan& plan) {
-  ASSIGN_OR_RETURN(const compute::Snapshot snapshot, database_->Begin(SnapshotKind::kDurable));
+  ASSIGN_OR_RETURN(const compute::Snapshot snapshot, database_->Begin(SnapshotAt::kDurable));
   size_t misses = 0;
   SnapshotPages pages(*database_, snapshot, &misses);
   const auto result = Store(pages, environment_.WallClockMs(), 0).Run(plan);
@@ -127,7 +127,7 @@ void TableVolume::Drain() {
 }
 
 void TableVolume::RunBatch() {
-  auto snapshot = database_->Begin(SnapshotKind::kNewest);
+  auto snapshot = database_->Begin(SnapshotAt::kNewest);
   const auto replies = std::make_shared<std::vector<Reply>>();
   if (!snapshot.ok()) {
     while (auto write = Pop(std::nullopt)) replies->push_back({std::move(write->done), ""});

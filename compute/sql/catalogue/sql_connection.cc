@@ -109,7 +109,7 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::st
   std::unique_ptr<SqlConnection> connection(new SqlConnection(db, file));
   if (opened == SQLITE_CANTOPEN) return NotOpened(database, TakeWhyNotOpened());
   if (file == nullptr) return CannotOpen(database, sqlite3_errmsg(db));
-  file->set_snapshot_kind(SnapshotKind::kDurable);  // who comes waits for nobody's commit
+  file->set_snapshot_kind(SnapshotAt::kDurable);  // who comes waits for nobody's commit
   file->GuardSchema();
   file->ZeroUnusedBytes();
   sqlite3_extended_result_codes(db, 1);

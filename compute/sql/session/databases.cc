@@ -48,7 +48,7 @@ void Databases::Tidy() {
   for (const auto& database : used) {
     const Volume& volume = database->volume();
     if (volume.newest() == volume.vdl())
-      database->Begin(SnapshotKind::kDurable).status().IgnoreError();
+      database->Begin(SnapshotAt::kDurable).status().IgnoreError();
   }
 }
 

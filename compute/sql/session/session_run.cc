@@ -213,7 +213,7 @@ bool Session::IsLate() const {
 void Session::ChooseSnapshot(bool writes) {
   const bool alone = transaction_ == Transaction::kNone && !writes &&
                      (seen_ == Lsn::None() || volume().IsDurable(seen_));
-  connection_->file().set_snapshot_kind(alone ? SnapshotKind::kDurable : SnapshotKind::kNewest);
+  connection_->file().set_snapshot_kind(alone ? SnapshotAt::kDurable : SnapshotAt::kNewest);
 }
 
 // One step further; false: it failed.

@@ -224,39 +224,55 @@ absl::Status StopGroup(Launcher& launcher, const ShardSpec& group) {
   return all;
 }
 
-absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, ShardSpec group, const Lsns& targets) {
+absl::Status RewindGroup(Launcher& launcher, ShardSpec group, const Lsns& targets,
+                         absl::FunctionRef<absl::Status()> rewind) {
   for (int index = 1; index <= group.count; ++index)
     RETURN_IF_ERROR(control::RefuseIfProtected(launcher.cluster(), group.VolumeOf(index)));
   for (int index = 1; index <= group.count; ++index) PauseExpiry(launcher, group.VolumeOf(index));
   group.backtrack_to = targets;
   RETURN_IF_ERROR(SaveShard(launcher, group));
   RETURN_IF_ERROR(StopGroup(launcher, group));
-  Lsns undo;
-  for (int index = 1; index <= group.count; ++index) {
-    v1::Target target;
-    target.set_lsn(targets.at(index - 1));
-    ASSIGN_OR_RETURN(const servers::BacktrackResult went,
-                     BacktrackWithServer(launcher, group.VolumeOf(index), target));
-    undo.push_back(went.volume.newest_left() > 0 ? went.volume.newest_left() : target.lsn());
-    launcher.options().say(
-        absl::StrCat("volume ", group.VolumeOf(index), " backtracked to LSN ", target.lsn()));
-  }
+  RETURN_IF_ERROR(rewind());
   group.backtrack_to.clear();
-  RETURN_IF_ERROR(SaveShard(launcher, group));
+  return SaveShard(launcher, group);
+}
+
+absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, const ShardSpec& group,
+                                    const Lsns& targets) {
+  Lsns undo;
+  const auto backtrack = [&]() -> absl::Status {
+    for (int index = 1; index <= group.count; ++index) {
+      v1::Target target;
+      target.set_lsn(targets.at(index - 1));
+      ASSIGN_OR_RETURN(const servers::BacktrackResult went,
+                       BacktrackWithServer(launcher, group.VolumeOf(index), target));
+      undo.push_back(went.volume.newest_left() > 0 ? went.volume.newest_left() : target.lsn());
+      launcher.options().say(
+          absl::StrCat("volume ", group.VolumeOf(index), " backtracked to LSN ", target.lsn()));
+    }
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(RewindGroup(launcher, group, targets, backtrack));
   return undo;
 }
 
 absl::Status CloneGroup(Launcher& launcher, const ShardSpec& parent, const ShardSpec& clone,
-                        servers::GuardOverrides overrides, bool dry_run) {
-  ASSIGN_OR_RETURN(const BranchPlan first,
-                   PlanBranch(launcher, ShardClone(parent, clone, 1, overrides)));
-  for (int index = 2; index <= clone.count; ++index)
-    RETURN_IF_ERROR(PlanBranch(launcher, ShardClone(parent, clone, index, overrides)).status());
-  if (dry_run) return absl::OkStatus();
-  RETURN_IF_ERROR(SaveShard(launcher, clone, first.parent.id()));
+                        const GroupCloneOptions& options) {
+  std::vector<BranchRequest> requests;
+  compute::VolumeId first_parent;
+  for (int index = 1; index <= clone.count; ++index) {
+    BranchRequest& request =
+        requests.emplace_back(ShardClone(parent, clone, index, options.overrides));
+    ASSIGN_OR_RETURN(const BranchPlan plan, PlanBranch(launcher, request));
+    if (index == 1) first_parent = plan.parent.id();
+    if (!options.snapshot.empty())
+      request.clone.set_snapshot(compute::SnapshotVolumeName(plan.parent.id(), options.snapshot));
+  }
+  if (options.dry_run) return absl::OkStatus();
+  RETURN_IF_ERROR(SaveShard(launcher, clone, first_parent));
   RETURN_IF_ERROR(StopGroup(launcher, clone));
-  for (int index = 1; index <= clone.count; ++index)
-    RETURN_IF_ERROR(EnsureBranch(launcher, ShardClone(parent, clone, index, overrides)).status());
+  for (const BranchRequest& request : requests)
+    RETURN_IF_ERROR(EnsureBranch(launcher, request).status());
   return SaveShard(
       launcher,
       {.group = clone.group, .group_id = clone.group_id, .index = 1, .count = clone.count});

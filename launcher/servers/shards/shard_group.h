@@ -46,12 +46,18 @@ absl::StatusOr<std::vector<servers::RunningServer>> ServeGroup(
 absl::Status StopGroup(Launcher& launcher, const control::ShardSpec& group);
 
 // These record their LSNs first, so that they can be repeated, and leave the servers stopped.
-// A backtrack returns the LSNs that undo it.
-absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, control::ShardSpec group,
+absl::Status RewindGroup(Launcher& launcher, control::ShardSpec group, const Lsns& targets,
+                         absl::FunctionRef<absl::Status()> rewind);
+// It returns the LSNs that undo it.
+absl::StatusOr<Lsns> BacktrackGroup(Launcher& launcher, const control::ShardSpec& group,
                                     const Lsns& targets);
+struct GroupCloneOptions {
+  std::string snapshot;  // of the parent, which has the LSNs; may be empty
+  servers::GuardOverrides overrides;
+  bool dry_run = false;
+};
 // Replaces any data of `clone`, which has the LSNs. With `dry_run`, it only refuses what it would refuse otherwise.
 absl::Status CloneGroup(Launcher& launcher, const control::ShardSpec& parent,
-                        const control::ShardSpec& clone, servers::GuardOverrides overrides,
-                        bool dry_run);
+                        const control::ShardSpec& clone, const GroupCloneOptions& options);
 
 }  // namespace hexad::launcher

@@ -69,7 +69,7 @@ check_no_stray_data() {
 }
 
 create_data() {
-  rm -rf new lineage options imported
+  rm -rf new lineage identity options imported
   check_no_stray_data
   echo "hexad: initializing $engine data in volume $volume" >&2
   mkdir -m 700 new
@@ -91,15 +91,33 @@ classify_timeline() {
   fi
 }
 
+# The name has moved to this timeline. The volume's own data has gone back, and is no clone. The data
+# skips as many WAL timelines as the abandoned histories can have used.
+classify_move() {
+  [ "$known_id" = "$volume_id" ] || cloned=true
+  known_backtrack=0
+  if [ "$known_id" != "$volume_id" ] || [ "$rewinds" -gt "$known_rewinds" ]; then
+    backtracks=$((rewinds > applied_rewinds ? rewinds - applied_rewinds : 1))
+  fi
+}
+
 # Compares the mount's lineage with the one that the last start stored. Inode numbers are never reused,
 # so another number means that the user replaced data/.
 classify_data() {
   imported=false cloned=false backtracks=0
   inode=$(stat -Lc %i data)
+  known_id=$volume_id known_rewinds=0 applied_rewinds=0 is_move=false
+  [ ! -f identity ] || read -r known_id known_rewinds applied_rewinds <identity
   if [ -f lineage ]; then
     read -r known_timeline known_backtrack known_inode <lineage
     [ "$known_inode" = "$inode" ] || imported=true
-    [ "$known_timeline" = "$timeline" ] || classify_timeline
+    if [ "$known_timeline" != "$timeline" ] && $has_moved && [ "$family" = "$timeline" ]; then
+      is_move=true
+      [ -f identity ] || ! $is_clone || known_id=0 # it may never have been detached
+      classify_move
+    elif [ "$known_timeline" != "$timeline" ]; then
+      classify_timeline
+    fi
   else
     known_backtrack=$last_backtrack
     if $just_backtracked; then known_backtrack=0; fi
@@ -110,6 +128,7 @@ classify_data() {
     fi
   fi
   [ -z "$copy_id" ] || [ -e "copy-$copy_id" ] || cloned=true resumed=false
+  ! $is_move || return 0
   for lsn in $backtrack_lsns; do
     [ "$lsn" -le "$known_backtrack" ] || backtracks=$((backtracks + 1))
   done
@@ -129,6 +148,7 @@ case $task in check | reload) server_dir=${recipe_dir%/*} ;; *) server_dir=$reci
 {
   read -r timeline is_clone just_backtracked backtrack_lsns
   read -r family || family=$timeline
+  read -r volume_id rewinds has_moved || volume_id=0 rewinds=0 has_moved=false
 } <"$server_dir/lineage"
 # A copied cluster directory keeps its timelines (launcher/servers/clones/copied_directory.h).
 copy_id=''
@@ -173,6 +193,7 @@ if $cloned && [ -s "$recipe_dir/notices" ]; then store first-notices "$(awk '!se
 record_version
 [ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
 store lineage "$timeline $last_backtrack $inode"
+store identity "$volume_id $rewinds $((applied_rewinds + backtracks))"
 store volume "$volume"
 run_upgrade
 report_version

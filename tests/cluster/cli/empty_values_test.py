@@ -12,7 +12,7 @@ from harness import USAGE, attempt, check, run
 EMPTY = "the value is empty"
 # Words for another program. The first word of `hexad run` is that program's name, and is checked.
 PASSED_ON = {("postgres", "OPTIONS"), ("mariadb", "OPTIONS"), ("redis", "OPTIONS"), ("mysql", "OPTIONS"),
-             ("chaos", "SERVER_OPTIONS"), ("hexad-mount", "COMMAND")}
+             ("chaos", "SERVER_OPTIONS"), ("hexad-mount", "COMMAND"), ("bisect", "COMMAND")}
 
 
 def program(name="hexad"):

@@ -207,3 +207,17 @@ tests:
       - expr: *backups
         eval_time: 370m
         exp_samples: [*damaged, {labels: '{alertname="HexadBackupUnverified", volume="b"}', value: 1}]
+
+  - name: the log limit shortens one window for long, and one during a load
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="c1"}', values: 1x90}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x90}
+      - {series: 'hexad_compute_retention_seconds{volume="a"}', values: 3600x90}
+      - {series: 'hexad_compute_history_seconds{volume="a"}', values: 600x90}
+      - {series: 'hexad_compute_retention_seconds{volume="b"}', values: 3600x90}
+      - {series: 'hexad_compute_history_seconds{volume="b"}', values: 600x20 3600x69}
+    promql_expr_test:
+      - expr: count by (alertname, volume) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{alertname="HexadHistoryShort", volume="a"}', value: 1}]

@@ -42,11 +42,11 @@ class Crashes(SupervisedTest):
 
     @contextlib.contextmanager
     def load(self):
-        """Yields a backend's pid. Each client ends with its connection."""
+        """Yields a backend's pid. Each client ends when the server or its mount is killed."""
         stop = threading.Event()
 
         def repeat(step, connection):
-            with contextlib.suppress(psycopg2.OperationalError, psycopg2.InterfaceError):
+            with contextlib.suppress(psycopg2.OperationalError, psycopg2.InterfaceError, psycopg2.InternalError):
                 while not stop.is_set():
                     step(connection)
         with connect(self.port) as first, connect(self.port) as second:

@@ -130,7 +130,7 @@ class TablesWorld final : Environment {
   // Reads what is durable, past the code under test.
   void Observe(const std::function<absl::Status(Store&)>& look) {
     const auto database = *compute::Database::AsOf(storage_, storage_->vdl());
-    const auto snapshot = *database->Begin(compute::SnapshotKind::kDurable);
+    const auto snapshot = *database->Begin(compute::SnapshotAt::kDurable);
     SnapshotPages pages(*database, snapshot);
     Store store(pages, now_ms_, 0);
     const absl::Status status = look(store);

@@ -81,9 +81,9 @@ TEST_F(ChangeCounterTest, ALookAtTheEmptyDatabaseInBetweenLeavesNoPage) {
   volume_->durable_at_once = false;
   Connection one("counted");
   one.Ask("pragma user_version = 7");
-  one.file().set_snapshot_kind(SnapshotKind::kDurable);
+  one.file().set_snapshot_kind(SnapshotAt::kDurable);
   EXPECT_THAT(one.Ask("pragma user_version"), ElementsAre("0"));
-  one.file().set_snapshot_kind(SnapshotKind::kNewest);
+  one.file().set_snapshot_kind(SnapshotAt::kNewest);
   EXPECT_THAT(one.Ask("pragma user_version"), ElementsAre("7"));
 }
 
@@ -121,11 +121,11 @@ TEST_F(ChangeCounterTest, EveryTransactionSeesItsSnapshot) {
         newest = std::to_string(step);
         break;
       default:
-        if (reads_durable) connection.file().set_snapshot_kind(SnapshotKind::kDurable);
+        if (reads_durable) connection.file().set_snapshot_kind(SnapshotAt::kDurable);
         EXPECT_THAT(connection.Ask("select n from t"),
                     ElementsAre(reads_durable ? durable : newest))
             << "step " << step;
-        connection.file().set_snapshot_kind(SnapshotKind::kNewest);
+        connection.file().set_snapshot_kind(SnapshotAt::kNewest);
     }
   }
 }

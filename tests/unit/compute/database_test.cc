@@ -39,7 +39,7 @@ TEST(Database, AVolumeThatOnlyReadsIsFollowedAtOnce) {
   Database database(std::make_shared<Follower>(written));
   for (int i = 0; i < 3; ++i) {
     const Lsn commit = WriteTo(written);
-    const auto snapshot = database.Begin(SnapshotKind::kDurable);
+    const auto snapshot = database.Begin(SnapshotAt::kDurable);
     ASSERT_TRUE(snapshot.ok()) << snapshot.status();
     EXPECT_EQ(snapshot->read_point, commit);
     EXPECT_EQ(snapshot->view->read_point(), commit);

@@ -61,10 +61,12 @@ TEST_F(OrphanWatchTest, OneThatIsNamedInTimeBeginsAnew) {
   EXPECT_EQ(Look({kDev}, 121), Clones{kDev});
 }
 
-// Two creators wanted one name: who has it is decided, and the other one's clone is nobody's.
-TEST_F(OrphanWatchTest, OneWhoseNameIsAnothersIsDroppedAtOnce) {
+// The name may be about to move to it.
+TEST_F(OrphanWatchTest, OneWhoseNameIsAnothersGetsItsMinuteToo) {
   owners_.emplace("dev", kTest.timeline);
-  EXPECT_EQ(Look({kDev}, 0), Clones{kDev});
+  EXPECT_EQ(Look({kDev}, 0), Clones{});
+  EXPECT_EQ(Look({kDev}, 59), Clones{});
+  EXPECT_EQ(Look({kDev}, 60), Clones{kDev});
 }
 
 TEST_F(OrphanWatchTest, NotKnowingIsNoReasonToDrop) {

@@ -59,6 +59,22 @@ TEST(RetentionMarks, NothingInReachIsForgotten) {
   EXPECT_GE(written.from, Lsn(10'000 - 4'000));
 }
 
+TEST(RetentionMarks, AnAutomaticLogLimitFollowsTheDisksAndGivesWayBeforeWritesDo) {
+  constexpr uint64_t kGiB = uint64_t{1} << 30;
+  RetentionMarks marks = Marks();
+  const auto report = [&](uint64_t free_bytes) {
+    return marks.FollowDisks(quorum::DiskSpace{free_bytes, kGiB}.headroom());
+  };
+  EXPECT_EQ(report(41 * kGiB), Lsn::None());
+  EXPECT_EQ(marks.log_limit_bytes(), 20 * kGiB);
+  EXPECT_LE(Write(marks, 10'000, 1 << 20).from, Lsn(1)) << "10 GiB stay";
+  report(2 * kGiB);
+  EXPECT_EQ(marks.log_limit_bytes(), kGiB);
+  EXPECT_GE(report(kGiB + kGiB / 4), Lsn(8'000)) << "without waiting for a commit";
+  marks.SetRetention({.log_bytes = 5 * kGiB});
+  EXPECT_EQ(marks.log_limit_bytes(), 5 * kGiB) << "a user's limit stays";
+}
+
 // A year passes between two commits: the cluster was stopped, or the clock has jumped.
 TEST(RetentionMarks, ALongPauseCountsAsOneStep) {
   RetentionMarks marks = Marks();

@@ -140,7 +140,7 @@ TEST_F(SqliteVfs, TheNextTransactionStandsOnWhatIsNotDurableYet) {
   EXPECT_EQ(one->file().TakeSeen(), volume->newest()) << "who tells a client of it waits for this";
   EXPECT_EQ(volume->vdl(), durable);
 
-  one->file().set_snapshot_kind(SnapshotKind::kDurable);
+  one->file().set_snapshot_kind(SnapshotAt::kDurable);
   EXPECT_THAT(one->Ask("select a from t"), IsEmpty());
   EXPECT_EQ(one->file().TakeSeen(), Lsn::None()) << "it is durable";
   volume->MakeDurable();
@@ -177,7 +177,7 @@ TEST_F(SqliteVfs, ASnapshotDuringACommitPinsWhatItReads) {
   Registered().by_name["watched"] = database;
   int looks = 0;
   volume->after_commit = [&] {
-    const auto snapshot = database->Begin(SnapshotKind::kDurable);
+    const auto snapshot = database->Begin(SnapshotAt::kDurable);
     ASSERT_TRUE(snapshot.ok()) << snapshot.status();
     EXPECT_LT(snapshot->read_point, volume->vdl());
     EXPECT_LE(snapshot->view->read_point(), snapshot->read_point);

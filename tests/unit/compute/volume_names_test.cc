@@ -99,6 +99,52 @@ TEST(VolumeNamesTest, ARepeatedRegistrationKeepsANewerPolicy) {
   EXPECT_EQ(RegisterVolume(EncodeEntry(used), "", Entry(0xB)).value_or(""), EncodeEntry(used));
 }
 
+// The name belongs to 0xA, and is about to move to 0xB.
+class MoveNameTest : public testing::Test {
+ protected:
+  MoveNameTest() {
+    old_.policy = {.snapshots_ms = -1, .rewinds = 2};
+    new_.policy = {.id = old_.id(), .moved_from = old_.timeline};
+    EXPECT_TRUE(name_.RegisterAsVolume(old_).ok());
+    before_ = name_.value();
+  }
+  absl::Status Move() {
+    return name_.Apply([&](const std::string& now) { return MoveName(now, before_, new_); });
+  }
+
+  Name name_;
+  VolumeEntry old_ = Entry(0xA);
+  VolumeEntry new_ = Entry(0xB);
+  std::string before_;
+};
+
+TEST_F(MoveNameTest, KeepsTheIdAndPolicyAndCanBeRepeated) {
+  ASSERT_TRUE(Move().ok() && Move().ok());
+  const VolumeEntry moved = **DecodeName("dev", name_.value());
+  EXPECT_EQ(moved.timeline, new_.timeline);
+  EXPECT_EQ(moved.id(), old_.id());
+  EXPECT_EQ(moved.policy.snapshots_ms, -1);
+  EXPECT_EQ(moved.policy.rewinds, 3U);
+  EXPECT_TRUE(absl::IsAlreadyExists(name_.TakeFrom(0xB))) << "it is no orphan";
+}
+
+TEST_F(MoveNameTest, DoesNotGoToACloneThatWasDroppedAsAnOrphan) {
+  ASSERT_TRUE(name_.TakeFrom(0xB).ok());
+  EXPECT_EQ(UserErrorOf(Move()), UserError::kRetry);
+  EXPECT_EQ(name_.Owner(), 0xAU);
+}
+
+TEST_F(MoveNameTest, DoesNotReviveADroppedVolume) {
+  ASSERT_TRUE(name_.Free(old_).ok());
+  EXPECT_EQ(UserErrorOf(Move()), UserError::kRetry);
+  EXPECT_EQ(name_.Owner(), 0U);
+}
+
+TEST_F(MoveNameTest, RespectsAProtectionThatWasSetMeanwhile) {
+  old_.policy.is_protected = true;
+  EXPECT_TRUE(absl::IsPermissionDenied(MoveName(EncodeEntry(old_), before_, new_).status()));
+}
+
 TEST(VolumeNamesTest, ACreatorThatPausedUntilItsCloneWasDroppedDoesNotGetTheName) {
   Name name;
   const std::string before = name.value();

@@ -383,6 +383,21 @@ TEST_F(RecoveryPlan, AVolumeThatIsCutKeepsItsIdAndGetsNoNewOne) {
   }
 }
 
+TEST_F(RecoveryPlan, AVolumeWithoutAnIdKeepsItsSnapshotsWhenItIsCut) {
+  Plan plan = Make();
+  PlannedVolume cut = plan.volumes.at(0);
+  cut.fate = Fate::kCut;
+  cut.clone = TimelineId(76);
+  const std::string stored = plan.registers.at(compute::NameKey(cut.name));
+  compute::VolumeEntry snapshot = compute::DecodeName(cut.name, stored).value().value();
+  const compute::VolumeId id = snapshot.id();
+  snapshot.policy.snapshot = {.name = "first", .volume_id = id};
+  plan.registers[compute::NameKey(SnapshotVolumeName(id, "first"))] =
+      compute::EncodeEntry(snapshot);
+  const auto after = compute::DecodeName(cut.name, RecoveredName(plan, cut, stored).value());
+  EXPECT_EQ(after.value().value().id(), id);
+}
+
 TEST_F(RecoveryPlan, ANewPlanKeepsTheCutOfAnUnfinishedOne) {
   Write("ABA");
   const Survey filled = survey_;

@@ -42,6 +42,17 @@ TEST_F(MountSpaceTest, LowSpaceStopsOnlyTheGrowthOfLargeFiles) {
   EXPECT_EQ(Write("large", "x", kLarge), 0);
 }
 
+TEST_F(MountSpaceTest, ABranchStopsGrowingBeforeSnapshotsOrOtherVolumesGiveWay) {
+  const quorum::DiskSpace disk{kReserve * 9 / 4, kReserve};
+  EXPECT_FALSE(disk.is_scarce());
+  Report(disk.free_bytes);
+  EXPECT_EQ(Write("large", "x", kLarge), 0);
+  Sync(0);
+  volume_->SetFreeSpace({disk.headroom().ForBranch()});
+  files_->Tick(files_->Now());
+  EXPECT_EQ(Write("large", "x", kLarge + 1), ENOSPC);
+}
+
 TEST_F(MountSpaceTest, PreallocatedSpaceIsKeptUntilItIsWrittenOrCutOff) {
   constexpr uint64_t kLeft = 500'000;
   Report(kReserve + kLeft);

@@ -1,0 +1,103 @@
+#include "control/snapshots.h"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "compute/io/clocks.h"
+#include "control/volume_policy.h"
+#include "process/status_macros.h"
+
+namespace hexad::control {
+
+using compute::SnapshotInfo;
+
+bool IsSnapshotName(const std::string& text) {
+  return quorum::CheckVolumeName(text).ok() && absl::ascii_isalpha(text.front()) && text != "now";
+}
+
+absl::StatusOr<std::vector<SnapshotInfo>> SnapshotsOf(const Connections& cluster,
+                                                      compute::VolumeId owner) {
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  ASSIGN_OR_RETURN(const auto all, engine->ListSnapshots());
+  std::vector<SnapshotInfo> own;
+  for (const compute::VolumeEntry& entry : all) {
+    const SnapshotInfo& snapshot = *entry.policy.snapshot;
+    if (snapshot.volume_id == owner && snapshot.kind != compute::SnapshotKind::kDropped)
+      own.push_back(snapshot);
+  }
+  std::ranges::stable_sort(own, {}, &SnapshotInfo::time_ms);
+  return own;
+}
+
+absl::StatusOr<std::optional<SnapshotInfo>> FindSnapshot(const Connections& cluster,
+                                                         const std::string& volume,
+                                                         const std::string& name) {
+  if (!IsSnapshotName(name)) return std::nullopt;
+  ASSIGN_OR_RETURN(const compute::VolumeEntry owner, FindVolume(cluster, volume));
+  const auto found = FindVolume(cluster, compute::SnapshotVolumeName(owner.id(), name));
+  if (absl::IsNotFound(found.status())) return std::nullopt;
+  RETURN_IF_ERROR(found.status());
+  return found->policy.snapshot;
+}
+
+absl::StatusOr<SnapshotInfo> TakeSnapshot(const Connections& cluster, compute::CloneSpec from,
+                                          const compute::VolumePolicy& policy) {
+  from.name = VolumeNameOf(*policy.snapshot);
+  from.policy = policy;
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  ASSIGN_OR_RETURN(const compute::ClonedVolume made, engine->Clone(from));
+  return *made.entry.policy.snapshot;
+}
+
+absl::Status DropSnapshot(const Connections& cluster, const SnapshotInfo& snapshot) {
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  const absl::Status dropped = engine->Drop(VolumeNameOf(snapshot), /*force=*/true);
+  return absl::IsNotFound(dropped) ? absl::OkStatus() : dropped;
+}
+
+absl::Status DropAllSnapshots(const Connections& cluster, compute::VolumeId owner) {
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  ASSIGN_OR_RETURN(const auto all, engine->ListSnapshots());
+  for (const compute::VolumeEntry& entry : all) {
+    if (entry.policy.snapshot->volume_id == owner)
+      RETURN_IF_ERROR(DropSnapshot(cluster, *entry.policy.snapshot));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Children> Children::List(compute::Cluster& cluster) {
+  Children children;
+  ASSIGN_OR_RETURN(children.volumes, cluster.List());
+  ASSIGN_OR_RETURN(children.snapshots, cluster.ListSnapshots());
+  return children;
+}
+
+bool Children::AnyOf(const compute::VolumeEntry& branch) const {
+  const auto is_clone = [&](const compute::VolumeEntry& volume) {
+    return volume.policy.IsCloneOf(branch.name, branch.policy);
+  };
+  const auto is_named = [&](const compute::VolumeEntry& entry) {
+    const compute::SnapshotInfo& snapshot = *entry.policy.snapshot;
+    return snapshot.volume_id == branch.id() && snapshot.kind == compute::SnapshotKind::kNamed;
+  };
+  return std::ranges::any_of(volumes, is_clone) || std::ranges::any_of(snapshots, is_named);
+}
+
+compute::VolumeEvent EventNow(const std::string& what) {
+  std::array<char, 4096> buffer{};
+  passwd account{};
+  passwd* found = nullptr;
+  getpwuid_r(geteuid(), &account, buffer.data(), buffer.size(), &found);
+  std::string who = found != nullptr ? found->pw_name : absl::StrCat("uid ", geteuid());
+  std::array<char, 256> host{};
+  if (gethostname(host.data(), host.size() - 1) == 0) absl::StrAppend(&who, "@", host.data());
+  return {compute::WallClockNow().value() / 1'000, std::move(who), what};
+}
+
+}  // namespace hexad::control
