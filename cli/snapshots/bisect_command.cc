@@ -150,7 +150,9 @@ absl::Status RunBisect(const Session& session, BisectOptions options, const RunS
                                 "add either --sql 'select count(*) > 0 from t' or -- COMMAND"});
   }
   options.check.timeout = process::Millis(static_cast<int64_t>(options.timeout_s * 1'000));
-  ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
+  Session quiet = session;
+  quiet.hear = [](const std::string& /*line*/) {};  // about the clones' servers
+  ASSIGN_OR_RETURN(launcher::Launcher launcher, quiet.OpenCluster());
   ASSIGN_OR_RETURN(const VolumeSet set, VolumeSet::Find(launcher, options.volume));
   ASSIGN_OR_RETURN(SearchedPast past, SearchedPast::Of(launcher, set));
   ASSIGN_OR_RETURN(const Moment bad, past.Parse(options.bad));

@@ -15,9 +15,9 @@ namespace {
 
 constexpr int kSnapshotRanks = 6;  // the top one, which is a day by default, and five halvings
 constexpr size_t kTopRankSnapshots = 8;
-constexpr size_t kBurstSnapshots = 2;
-static_assert(1 + (kSnapshotRanks - 1) + kTopRankSnapshots + kBurstSnapshots ==
-              kMaxAutomaticSnapshots);
+constexpr size_t kBurstSnapshots = 6;
+// The newest and the next one need room too. Bursts displace only the lower ranks.
+static_assert(2 + kTopRankSnapshots + kBurstSnapshots == kMaxAutomaticSnapshots);
 // The cluster may have been stopped for days, or have started with a wrong clock.
 constexpr int kPeriodsAfterStart = 6;
 constexpr Duration kLargestClockStep = Duration::Seconds(600);
@@ -32,6 +32,7 @@ std::optional<int> RankOf(const SnapshotInfo& snapshot, const SnapshotInfo& next
 }
 
 // The newest sudden burst, because a long one must not displace its own start, and the newest other.
+// Within a day there are more, because an accident causes further bursts, such as a vacuum.
 std::set<size_t> BurstsToKeep(const std::vector<SnapshotInfo>& series) {
   std::set<size_t> kept;
   for (const Burst least : {Burst::kSudden, Burst::kOverLimit}) {
@@ -39,7 +40,10 @@ std::set<size_t> BurstsToKeep(const std::vector<SnapshotInfo>& series) {
       if (series[i].burst >= least && kept.insert(i).second) break;
     }
   }
-  INVARIANT(kept.size() <= kBurstSnapshots);
+  for (size_t i = series.size(); i-- > 0 && kept.size() < kBurstSnapshots;) {
+    const bool is_recent = series.back().time_ms - series[i].time_ms <= kDay.millis();
+    if (series[i].burst == Burst::kSudden && is_recent) kept.insert(i);
+  }
   return kept;
 }
 
@@ -48,7 +52,8 @@ void Thin(std::vector<SnapshotInfo>& series, int64_t keep_ms, std::optional<int6
           std::vector<SnapshotInfo>& drop) {
   const std::set<size_t> bursts = BurstsToKeep(series);
   std::map<int, size_t> of_rank;
-  std::vector<SnapshotInfo> kept;
+  std::set<size_t> staying;
+  std::map<int, size_t, std::greater<>> by_rank;  // those that only a lower rank keeps
   for (size_t i = series.size(); i-- > 0;) {
     bool stays = keep_ms > 0;
     if (stays && i + 1 < series.size()) {
@@ -56,11 +61,18 @@ void Thin(std::vector<SnapshotInfo>& series, int64_t keep_ms, std::optional<int6
       const bool is_ranked = rank && ++of_rank[*rank] <= (rank == 0 ? kTopRankSnapshots : 1);
       const bool is_expired = wall_ms && *wall_ms - series[i + 1].time_ms > keep_ms;
       stays = (is_ranked || bursts.contains(i)) && !is_expired;
+      if (stays && rank != 0 && !bursts.contains(i)) by_rank[*rank] = i;
     }
-    (stays ? kept : drop).push_back(series[i]);
+    if (stays) staying.insert(i);
   }
-  INVARIANT(kept.size() <= kMaxAutomaticSnapshots);
-  series.assign(kept.rbegin(), kept.rend());
+  for (const auto& [rank, i] : by_rank) {
+    if (staying.size() >= kMaxAutomaticSnapshots) staying.erase(i);
+  }
+  INVARIANT(staying.size() < kMaxAutomaticSnapshots);
+  std::vector<SnapshotInfo> kept;
+  for (size_t i = 0; i < series.size(); ++i)
+    (staying.contains(i) ? kept : drop).push_back(series[i]);
+  series = std::move(kept);
 }
 
 // Named snapshots go only when they expire. A low disk takes the oldest of the others, one at a time.
@@ -204,9 +216,6 @@ SnapshotPlan SnapshotPlanner::Plan(const SnapshotFacts& facts, Instant now) {
     if (volume.group != 0 && !groups.insert(volume.group).second) continue;
     Series& own = series[volume.id];
     Thin(own, volume.keep_ms, wall_ms, plan.drop);
-    if (own.size() < kMaxAutomaticSnapshots) continue;
-    plan.drop.push_back(own.front());  // makes room for the next one
-    own.erase(own.begin());
   }
   if (facts.is_disk_scarce) {
     for (const auto& [id, own] : series)

@@ -175,6 +175,17 @@ TEST_F(SnapshotPlannerTest, TheStateBeforeALongBurstOutlastsIt) {
   EXPECT_TRUE(HasState(before));
 }
 
+TEST_F(SnapshotPlannerTest, TheStateBeforeAnAccidentOutlastsTheBurstsThatFollowIt) {
+  Pass(9 * kDayMs + 20 * kMinuteMs, 1'000);
+  const Lsn before = facts_.volumes[0].committed;
+  for (int burst = 0; burst < 5; ++burst) {
+    Pass(10 * kMinuteMs, kLogLimit);
+    Pass(3 * kHourMs, 1'000);
+  }
+  EXPECT_TRUE(HasState(before));
+  EXPECT_GE(AgeBefore(7 * kDayMs), 7 * kDayMs);
+}
+
 TEST_F(SnapshotPlannerTest, SnapshotsThatAreTurnedOffGo) {
   Pass(kDayMs, 1);
   facts_.volumes[0].keep_ms = 0;
