@@ -23,7 +23,7 @@ class Syntax(ClusterTest):
 
         self.assertIn("would retain 7d or 8 GiB",
                       self.hexad("volume", "retain", "main", "--retention", "1w", "--retention-log", "8G", "--dry-run"))
-        self.assertIn("retains 1h or 1 GiB", self.hexad("volume", "retain", "main"))
+        self.assertIn("retains 1h or as much log as the disks can spare", self.hexad("volume", "retain", "main"))
         self.assertEqual(self.json("volume", "create", "big", "--page-size", "8KiB")["page_size"], 8192)
         self.assertIn("500 us", self.hexad("slow", "n1", "--disk", "0.5ms", "--dry-run"))
         self.assertEqual([process["name"] for process in self.json("kill", "n1, az:a", "--dry-run")["processes"]],

@@ -18,7 +18,7 @@ class InheritedPages(harness.ClusterTest):
         (files / "removed").write_bytes(os.urandom(24 * MIB))
         self.hexad("umount", "old")
         self.hexad("clone", "old", "new")
-        self.hexad("volume", "drop", "old")
+        self.hexad("volume", "drop", "old", "--purge")
         self.hexad("mount", "new", files)
         (files / "removed").unlink()
 
