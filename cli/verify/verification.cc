@@ -105,10 +105,8 @@ absl::Status Unproven(const Verification& verification) {
                                       "--ack-log", "FILE"}))});
 }
 
-}  // namespace
-
-absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRequest& request,
-                                    const VerifyHow& how) {
+absl::StatusOr<Verification> VerifyOnce(launcher::Launcher& launcher, const VerifyRequest& request,
+                                        const VerifyHow& how) {
   const auto begin = std::chrono::steady_clock::now();
   std::optional<workload::AckCheck> acks;
   if (!request.ack_log.empty()) {
@@ -143,6 +141,18 @@ absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRe
   verification.seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
   return verification;
+}
+
+}  // namespace
+
+absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRequest& request,
+                                    const VerifyHow& how) {
+  auto first = VerifyOnce(launcher, request, how);
+  if (!first.ok() || VerdictOf(*first).ok()) return first;
+  // A writer that opens the volume meanwhile fences the reads.
+  const auto now = PinVolume(launcher, request.volume);
+  if (!now.ok() || now->read_point.epoch.number == first->epoch) return first;
+  return VerifyOnce(launcher, request, how);
 }
 
 absl::Status VerdictOf(const Verification& verification) {
