@@ -135,6 +135,8 @@ absl::Status ReportBisection(const Session& session, const BisectOptions& option
   }
   session.Say("last good:  " + MomentText(result.good));
   session.Say("first bad:  " + MomentText(result.bad));
+  if (control::IsSnapshotName(result.good.when))
+    session.Say("the commits between them have left the retention window");
   if (result.skipped > 0)
     session.Say(Count(result.skipped, "state") + " between them could not be checked");
   session.Say("Copy:    " +

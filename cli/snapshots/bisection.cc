@@ -89,7 +89,7 @@ class Bisection {
     const uint64_t half = std::midpoint(from.log_position, to.log_position);
     const bool has_log = from.log_position != 0 && from.log_position < to.log_position;
     while (true) {
-      ASSIGN_OR_RETURN(const Moment middle, MomentAt(std::midpoint(low_us, high_us), from.time_us));
+      ASSIGN_OR_RETURN(Moment middle, MomentAt(std::midpoint(low_us, high_us), from.time_us));
       if (middle.log_position < half) low_us = middle.next_us;
       if (middle.log_position > half) high_us = middle.time_us - 1;
       if (!has_log || middle.log_position == half || low_us > high_us) return middle;

@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<VolumeEntry>> ChooseDropped(const launcher::Launcher&
   if (all.empty()) {
     return process::Failed(absl::StatusCode::kNotFound,
                            {"no dropped volume " + name + " is kept",
-                            "a drop can be undone for 24 hours, except that of a branch",
+                            "a drop can be undone for 24 hours, except that of a clone",
                             process::Command({"volume", "list"})});
   }
   const std::string& group = all.front().policy.snapshot->group;

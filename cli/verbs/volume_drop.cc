@@ -352,7 +352,7 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
 void AddVolumeDrop(CLI::App& volume, Session& session) {
   const auto options = std::make_shared<DropOptions>();
   CLI::App* drop = volume.add_subcommand(
-      "drop", "Delete a volume; unless it is a branch, that can be undone for 24 hours");
+      "drop", "Delete a volume; unless it is a clone, that can be undone for 24 hours");
   drop->fallthrough();
   CLI::Option* name = drop->add_option("NAME", options->name, "Volume name");
   CLI::Option* timeline =

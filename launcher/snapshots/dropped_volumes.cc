@@ -91,7 +91,7 @@ servers::ServerRequest RequestOf(const ServerSpec& saved, const std::string& vol
 }  // namespace
 
 absl::StatusOr<std::string> WhyNotKept(const Launcher& launcher, const VolumeEntry& volume) {
-  if (volume.policy.is_branch()) return "it is a branch";
+  if (volume.policy.is_branch()) return "it is a clone";
   if (volume.policy.snapshot) return "it is a snapshot";
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   const compute::ClusterCondition condition = engine->Condition();
@@ -126,7 +126,7 @@ absl::StatusOr<SnapshotInfo> KeepForUndrop(Launcher& launcher, const VolumeEntry
     policy.snapshot->server = control::EncodeServerSpec(without_options);
     policy.snapshot->group = server->shard.group;
   }
-  ASSIGN_OR_RETURN(const SnapshotInfo kept,
+  ASSIGN_OR_RETURN(SnapshotInfo kept,
                    control::TakeSnapshot(launcher.cluster(), {volume.name, "", {}, vdl}, policy));
   if (server.ok() && (!server->options.empty() || server->has_init_sql)) {
     RETURN_IF_ERROR(CopyServer(launcher, volume.name,

@@ -24,7 +24,7 @@ constexpr Duration kLargestClockStep = Duration::Seconds(600);
 
 // 0 is the top rank. Nothing if no boundary lies between the two.
 std::optional<int> RankOf(const SnapshotInfo& snapshot, const SnapshotInfo& next, int64_t keep_ms) {
-  int64_t width_ms = std::max<int64_t>(kDay.millis(), keep_ms / (kTopRankSnapshots - 1));
+  int64_t width_ms = std::max<int64_t>(kDay.millis(), keep_ms / int64_t{kTopRankSnapshots - 1});
   for (int rank = 0; rank < kSnapshotRanks; ++rank, width_ms /= 2) {
     if (snapshot.time_ms / width_ms != next.time_ms / width_ms) return rank;
   }

@@ -137,7 +137,7 @@ TEST_F(SnapshotPlannerTest, ABusyMonthAlwaysHasAStateNearEveryAgeOfAWeek) {
 
 TEST_F(SnapshotPlannerTest, AnErraticMonthStaysBoundedAndEndsWithOneSnapshot) {
   Prng prng(95);
-  for (int64_t hour = 0; hour < 30 * 24 && !HasFailure(); ++hour) {
+  for (int64_t hour = 0; hour < int64_t{30} * 24 && !HasFailure(); ++hour) {
     if (prng.OneIn(30)) facts_.wall_ms += (static_cast<int64_t>(prng.Below(100)) - 50) * kHourMs;
     if (prng.OneIn(50)) planner_ = SnapshotPlanner();
     if (prng.OneIn(20)) Keep(SnapshotKind::kUndo, absl::StrCat("undo-", hour), 1, 7 * kDayMs);
@@ -197,7 +197,7 @@ TEST_F(SnapshotPlannerTest, ShardsHaveTheSameSnapshotsAlsoIfOneIsIdle) {
   facts_.volumes[0].group = 7;
   AddVolume("shop-2", 7);
   Write(1);
-  for (int64_t minute = 0; minute < 2 * 24 * 60; ++minute) {
+  for (int64_t minute = 0; minute < int64_t{2} * 24 * 60; ++minute) {
     Write(1, 1);
     Turn();
   }
@@ -212,7 +212,7 @@ TEST_F(SnapshotPlannerTest, ADroppedVolumeKeepsItsSnapshotsForADay) {
   Keep(SnapshotKind::kDropped, "shop", 1, kDayMs);
   facts_.volumes.clear();
   const size_t all = facts_.snapshots.size();
-  for (int64_t minute = 1; minute < 24 * 60; ++minute) Turn();
+  for (int64_t minute = 1; minute < int64_t{24} * 60; ++minute) Turn();
   EXPECT_EQ(facts_.snapshots.size(), all);
   for (int minute = 0; minute < 15; ++minute) Turn();
   EXPECT_THAT(facts_.snapshots, IsEmpty());
