@@ -38,7 +38,7 @@ void RetiredPorts::Add(const std::string& volume, const control::ServerSpec& spe
 void RetiredPorts::GiveBack(const std::string& volume, control::ServerSpec& spec,
                             absl::FunctionRef<bool(int port)> is_available) const {
   const auto own = std::ranges::find(entries, volume, &Entry::volume);
-  if (own == entries.end() || spec.port != 0) return;
+  if (own == entries.end() || (spec.port != 0 && spec.port != own->port)) return;
   const auto give = [&](int& port, int earlier) {
     if (port == 0 && earlier != 0 && is_available(earlier)) port = earlier;
   };

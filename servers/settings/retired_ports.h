@@ -24,7 +24,7 @@ struct RetiredPorts {
   std::vector<Entry> entries = {};  // the oldest first; at most one for each volume
 
   void Add(const std::string& volume, const control::ServerSpec& spec);
-  // Does nothing once the spec has a port.
+  // Does nothing if the spec has another port.
   void GiveBack(const std::string& volume, control::ServerSpec& spec,
                 absl::FunctionRef<bool(int port)> is_available) const;
   // 0 for a port that is not listed. The later it was retired, the higher.

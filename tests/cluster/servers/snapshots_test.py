@@ -33,7 +33,8 @@ class SnapshotCases:
         moment = now()
         ask(served, "UPDATE t SET n = 2")
         self.expire_history(volume, moment)
-        self.assertIn("the last snapshot before it is first", self.hexad("clone", volume, "x", "--at", moment, code=FAILED))
+        self.assertIn("the last snapshot before it is first",
+                      self.hexad("clone", volume, "x", "--at", moment, code=FAILED))
         self.assertIn("start a new WAL timeline", self.hexad("backtrack", volume, "--to", "first", "--dry-run"))
         undo = self.json("backtrack", volume, "--to", "first")["undo"]
         self.assertEqual(ask(served, "SELECT n FROM t"), "1")
@@ -87,22 +88,32 @@ class Local(SnapshotCases, SupervisedTest):
         self.assertFalse(self.json("volume", "drop", "last_good", "--force")["kept"])
         self.assertEqual((query(port, "SELECT count(*) FROM log"), query(port, WAL_TIMELINE)), (8, 4))
 
+    def test_an_undrop_keeps_the_readers_address(self):
+        self.start()
+        started = self.hexad("postgres", "shop", "--replicas", "1")
+        (readers,) = (line for line in started.splitlines() if line.startswith("readers"))
+        self.hexad("volume", "drop", "shop", "--force")
+        self.assertIn(readers.split()[1], self.hexad("volume", "undrop", "shop"))
+
     def test_an_update_beyond_the_log_limit_leaves_the_state_before_it(self):
         with mock.patch.dict(os.environ, HEXAD_SNAPSHOT_PERIOD="3s"):
             self.start()
         port = port_of(self.json("postgres", "shop"))
-        query(port, "CREATE TABLE t AS SELECT n, md5(n::text) AS text, 0 AS v FROM generate_series(1, 100000) n", "CHECKPOINT")
+        query(port, "CREATE TABLE t AS SELECT n, md5(n::text) AS text, 0 AS v FROM generate_series(1, 100000) n",
+              "CHECKPOINT")
         self.hexad("volume", "retain", "shop", "--retention-log", "4MiB")
         loaded = time.time()
         self.wait_for("two periods", lambda: self.snapshots("shop", "automatic") and time.time() > loaded + 9)
         moment = now()
         for _ in range(3):
             query(port, "UPDATE t SET v = 1, text = md5(text)", "SELECT pg_sleep(1)")
-        self.wait_for("a shorter window", lambda: query(port, "CHECKPOINT") or self.cluster.volume("shop")["log_limited"])
+        self.wait_for("a shorter window",
+                      lambda: query(port, "CHECKPOINT") or self.cluster.volume("shop")["log_limited"])
         self.assertIn("The log limit of 4 MiB has shortened", self.hexad("status"))
         self.hexad("backtrack", "shop", "--to", moment, code=FAILED)
         newest = now()
-        self.wait_for("later snapshots", lambda: query(port, "CHECKPOINT") or self.snapshots("shop", "automatic")[-1]["time"] > newest)
+        self.wait_for("later snapshots",
+                      lambda: query(port, "CHECKPOINT") or self.snapshots("shop", "automatic")[-1]["time"] > newest)
         kept = [one for one in self.snapshots("shop", "automatic") if one["before_burst"]]
         found = self.json("bisect", "shop", "--sql", "SELECT count(*) = 100000 FROM t WHERE v = 0")["last_good"]["at"]
         self.assertIn(found, [one["name"] for one in self.snapshots("shop", "automatic")])
@@ -126,7 +137,8 @@ class Local(SnapshotCases, SupervisedTest):
         self.hexad("backtrack", "main", "--to", "one")
         self.assertEqual(self.column("SELECT n FROM t"), [1])
         self.hexad("clone", "main", "copy", "--at", "one")
-        self.assertEqual((self.column("SELECT n FROM t", "copy"), self.cluster.volume("copy")["clone_of"]), ([1], "main@one"))
+        self.assertEqual((self.column("SELECT n FROM t", "copy"), self.cluster.volume("copy")["clone_of"]),
+                         ([1], "main@one"))
         self.assertEqual([one["name"] for one in self.status()["volumes"]], ["copy", "main"])
         self.hexad("volume", "retain", "copy", "--max-size", "1MiB")
         big = "CREATE TABLE big AS SELECT repeat('x', 1000) FROM generate_series(1, 2000)"
@@ -135,7 +147,8 @@ class Local(SnapshotCases, SupervisedTest):
         self.sql(big, "copy")
 
         self.hexad("volume", "create", "files", "--max-size", "8MiB")
-        self.assertIn("No space left", self.hexad("run", "files", "--", "dd", "if=/dev/urandom", "of=a", "bs=1M", "count=20", code=1))
+        self.assertIn("No space left",
+                      self.hexad("run", "files", "--", "dd", "if=/dev/urandom", "of=a", "bs=1M", "count=20", code=1))
         self.hexad("run", "files", "--", "sh", "-c", "rm a && sleep 1 && head -c 4M /dev/urandom >b && echo old >note")
         self.hexad("snapshot", "files", "old")
         self.hexad("run", "files", "--", "sh", "-c", "echo new >note")
@@ -185,7 +198,8 @@ class Local(SnapshotCases, SupervisedTest):
         for key in keys:
             redis("SET", key, "latest")
         self.expire_history("carts", moment)
-        for words in ("backtrack", "carts", "--to", "old"), ("volume", "drop", "carts", "--force"), ("volume", "undrop", "carts"):
+        for words in (("backtrack", "carts", "--to", "old"), ("volume", "drop", "carts", "--force"),
+                      ("volume", "undrop", "carts")):
             delay_s, code = 0.05, None
             while code != 0:
                 command = self.start_child(self.command(*words), stdout=subprocess.DEVNULL)
