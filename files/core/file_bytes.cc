@@ -207,7 +207,8 @@ void FileBytes::ZeroPart(uint64_t offset, uint64_t end) {
   const uint64_t from = offset % page_size_;
   const uint64_t length = std::min(end - offset, page_size_ - from);
   const size_t first = bytes->find_first_not_of('\0', from);
-  if (first >= from + length) return;  // they are zeros already
+  // Zeros of a deferred write are not enough: the volume may still have other bytes there.
+  if (first >= from + length && !transaction_.IsDeferred(page)) return;
   transaction_.Change(page)->replace(from, length, length, '\0');
 }
 

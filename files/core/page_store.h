@@ -51,6 +51,7 @@ class PageStore {
   void Put(PageNo page, PageImage image, bool is_new, Writing how = Writing::kInOrder);
   // True if every MTR that is taken next has the page.
   bool IsInWindow(PageNo page) const;
+  bool IsDeferred(PageNo page) const { return deferred_.contains(page); }
   // Drops what is too much. Between two calls nothing is dropped.
   Trimmed Trim();
   // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.

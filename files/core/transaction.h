@@ -62,6 +62,8 @@ class Transaction {
   // The changed pages of files become deferred: all of them, or none if one must be in the next MTR.
   // REQUIRES: each belonged to the same file before this operation.
   void DeferFilePages() { defers_ = true; }
+  // True if a crash may keep this operation, and yet find an older image of the page than Read gives.
+  bool IsDeferred(PageNo page) const { return store_.IsDeferred(page); }
 
   // REQUIRES: ok(), and page 0 is here.
   void Commit();

@@ -39,14 +39,14 @@ class DeferredWritesTest : public MountedFilesTest {
     };
     EXPECT_EQ(Do(write), 0);
   }
-  void Truncate(size_t slots) {
-    const auto truncate = [=, this](MountState& state) -> Answer<Attributes> {
+  void Resize(size_t size) {
+    const auto resize = [size](MountState& state) -> Answer<Attributes> {
       const auto file = state.files.Find(kRoot, "table");
       Alteration change;
-      change.size = slots * slot_bytes_;
+      change.size = size;
       return file.ok() ? state.files.Alter(file.value.ino, change, kNow) : file;
     };
-    EXPECT_EQ(Do(truncate), 0);
+    EXPECT_EQ(Do(resize), 0);
   }
   void Commit(Scope scope) {
     int answer = -1;
@@ -115,6 +115,16 @@ TEST_F(DeferredWritesTest, ASyncOfEverythingKeepsItsScopeWhenItSharesACommit) {
   EXPECT_EQ(Stored("table"), Slot(2));
 }
 
+TEST_F(DeferredWritesTest, ATruncateInsideADeferredPageOfZerosErasesTheStoredBytes) {
+  WriteSlot(0, 1);
+  Commit(Scope::kAll);
+  WriteSlot(0, 0);
+  Resize(slot_bytes_ - 100);
+  Resize(slot_bytes_);
+  Commit(Scope::kOrdered);
+  EXPECT_EQ(Stored("table").substr(slot_bytes_ - 100), std::string(100, '\0'));
+}
+
 // The versions that a slot may have after a crash: the last that had to be stored, and all later ones.
 using Allowed = std::vector<std::vector<uint32_t>>;
 
@@ -127,7 +137,7 @@ TEST_F(DeferredWritesTest, ACrashFindsEachSlotIntactAndNoOlderThanPromised) {
     ASSERT_EQ(Write("log", Slot(step).substr(0, 4)), 0);
     const size_t slot = prng.Below(std::min<size_t>(allowed.size() + 1, 20));
     if (prng.OneIn(40)) {
-      Truncate(slot);
+      Resize(slot * slot_bytes_);
       allowed.resize(slot);
     } else if (slot == allowed.size() || prng.OneIn(20)) {
       const uint32_t version = prng.OneIn(2) ? 0 : step;
