@@ -148,7 +148,8 @@ class Twin {
     const std::string& bytes = files[ino].bytes;
     return {0, offset < bytes.size() ? bytes.substr(offset, size) : ""};
   }
-  Answer<Done> Write(Ino ino, uint64_t offset, std::string_view bytes, FileTime now) {
+  Answer<Done> Write(Ino ino, uint64_t offset, std::string_view bytes, FileTime now,
+                     Writing /*how*/ = Writing::kInOrder) {
     if (bytes.empty()) return {};
     if (const int error = FileError(ino)) return {error};
     std::string& all = files[ino].bytes;

@@ -8,6 +8,7 @@ namespace hexad::sim {
 namespace {
 
 using testing::HasSubstr;
+using Scope = compute::files::Scope;
 using Twin = compute::files::Twin;
 
 FileOperation Make(const std::string& name) {
@@ -57,8 +58,8 @@ class FilesHistory {
   void Commit(uint64_t mount, uint64_t lsn) {
     Report(MtrIssued{mount, EpochOf(mount), Lsn(lsn), Lsn(lsn), nullptr, CommitTime()});
   }
-  void Synced(uint64_t mount, uint64_t number, uint64_t vdl) {
-    Report(FilesSynced{mount, number, Lsn(vdl)});
+  void Synced(uint64_t mount, uint64_t number, uint64_t vdl, Scope scope = Scope::kAll) {
+    Report(FilesSynced{mount, number, Lsn(vdl), scope});
   }
   // Returns the files afterwards.
   Twin WriteAndSync(uint64_t mount, uint64_t lsn) {
@@ -188,6 +189,98 @@ TEST(Files, AReadPointIsACommit) {
   FilesHistory h;
   h.See(11);
   EXPECT_THAT(h.failure(), HasSubstr("LSN 11, which is not a commit"));
+}
+
+// Operation 2 fills "a" with 100 bytes. Operation 3, deferrable, replaces the first 60. LSN 20 follows it.
+struct DeferredFiles : testing::Test, FilesHistory {
+  DeferredFiles() {
+    Done(1, Write("a", 7));
+    old_bytes = bytes();
+    Done(1, Deferrable(0, 60, 8));
+    Commit(1, 20);
+  }
+  static FileOperation Deferrable(uint64_t offset, uint64_t size, uint64_t pattern) {
+    FileOperation write = Write("a", pattern);
+    write.offset = offset;
+    write.size = size;
+    write.writing = compute::files::Writing::kDeferrable;
+    return write;
+  }
+  std::string& bytes() { return files.files[compute::files::Ino(2)].bytes; }
+  void Restore(size_t offset, size_t size) {
+    bytes().replace(offset, size, old_bytes, offset, size);
+  }
+
+  std::string old_bytes;
+};
+
+TEST_F(DeferredFiles, AnOrderedSyncMayLeaveAWriteBehind) {
+  Synced(1, 3, 20, Scope::kOrdered);
+  Commit(1, 30);
+  See(30);
+  Restore(0, 60);
+  See(20);
+  EXPECT_EQ(failure(), "accepted");
+}
+
+TEST_F(DeferredFiles, AFullSyncLeavesNoneBehind) {
+  Synced(1, 3, 20);
+  Restore(0, 60);
+  See(20);
+  EXPECT_THAT(failure(), HasSubstr("LSN 20 lacks operation 3 of mount 1"));
+}
+
+TEST_F(DeferredFiles, AWriteIsNotTorn) {
+  Restore(0, 30);
+  See(20);
+  EXPECT_THAT(failure(), HasSubstr("its bytes differ from 32 on"));  // from those without the write
+}
+
+TEST_F(DeferredFiles, AWriteDoesNotDisappear) {
+  See(20);
+  Commit(1, 30);
+  Restore(0, 60);
+  See(30);
+  EXPECT_THAT(failure(), HasSubstr("LSN 20 has operation 3 of mount 1, a deferred write"));
+}
+
+TEST_F(DeferredFiles, OverlappingWritesMayBeMissingTogether) {
+  Done(1, Deferrable(40, 40, 9));
+  Done(1, Deferrable(0, 16, 7));  // the old bytes: it looks as if it were there
+  Commit(1, 30);
+  Restore(0, 100);
+  See(30);
+  EXPECT_EQ(failure(), "accepted");
+}
+
+TEST_F(DeferredFiles, AWriteIsThereIfALaterChangeOfItsBytesIs) {
+  Done(1, {.kind = FileOperation::Kind::kResize, .at = {"", "a"}, .to = {}, .offset = 50});
+  Commit(1, 30);
+  Restore(0, 50);
+  See(30);
+  EXPECT_THAT(failure(), HasSubstr("its bytes differ from 0 on"));
+}
+
+TEST_F(DeferredFiles, AWriteThatExtendsItsFileIsThere) {
+  Done(1, Deferrable(100, 20, 9));
+  Commit(1, 30);
+  bytes().replace(100, 20, 20, '\0');
+  See(30);
+  EXPECT_THAT(failure(), HasSubstr("its bytes differ from 100 on"));
+}
+
+TEST_F(DeferredFiles, ALostWriteDoesNotReturn) {
+  const std::string new_bytes = bytes();
+  Restore(0, 60);
+  Mount(2, 20);
+  Synced(2, 0, 20);
+  Done(2, Make("b"));
+  Commit(2, 30);
+  See(30);
+  EXPECT_EQ(failure(), "accepted");
+  bytes() = new_bytes;
+  See(30);
+  EXPECT_THAT(failure(), HasSubstr("its bytes differ from 0 on"));
 }
 
 // Operations 1, 2 and 3 of mount 1 are committed at LSNs 10, 20 and 30. Each test forks at 20.

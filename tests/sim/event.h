@@ -322,6 +322,7 @@ struct FilesSynced {
   uint64_t mount = 0;
   uint64_t number = 0;
   Lsn vdl;  // at that moment
+  compute::files::Scope scope = compute::files::Scope::kAll;
 };
 
 // What a client read after operation `number` of its mount, durable or not.

@@ -14,6 +14,7 @@ using compute::ReadPath;
 using compute::files::Answer;
 using compute::files::FileSystem;
 using compute::files::Ino;
+using compute::files::Scope;
 using compute::files::StartedRead;
 
 namespace {
@@ -214,12 +215,24 @@ std::optional<ReadPath> FileClients::TryRead(const FileOperation& where, ReadPat
 }
 
 void FileClients::Sync() {
-  const auto event = port_.NewEvent();
-  files_->Sync([this, event, number = done_](int error) {
-    if (error == 0) tell_(FilesSynced{mount_, number, volume_->vdl()});
+  const bool has_tables = load_.tables > 0;
+  const Scope scope = has_tables && !prng_.OneIn(3) ? Scope::kOrdered : Scope::kAll;
+  const auto answered = StartSync(scope);
+  // As a commit beside a checkpoint: the two share an MTR if the volume holds an earlier one back.
+  if (has_tables && scope == Scope::kAll && prng_.OneIn(2)) StartSync(Scope::kOrdered);
+  answered->WaitUntil(Instant::Never());
+  // Soon a later MTR brings what this one left behind.
+  if (has_tables && !port_.ended() && !over_ && prng_.OneIn(4)) LookAtPast();
+}
+
+std::shared_ptr<compute::Event> FileClients::StartSync(Scope scope) {
+  auto event = port_.NewEvent();
+  const auto done = [this, event, scope, number = done_](int error) {
+    if (error == 0) tell_(FilesSynced{mount_, number, volume_->vdl(), scope});
     event->Set();
-  });
-  event->WaitUntil(Instant::Never());
+  };
+  files_->Sync(done, /*thread=*/0, scope);
+  return event;
 }
 
 // ---- who looks ----------------------------------------------------------------------------------

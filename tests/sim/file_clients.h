@@ -66,6 +66,8 @@ class FileClients {
   // Returns the path of the next attempt, if one is needed.
   std::optional<compute::ReadPath> TryRead(const FileOperation& where, compute::ReadPath path);
   void Sync();
+  // The event is set when the sync has its answer.
+  std::shared_ptr<compute::Event> StartSync(compute::files::Scope scope);
   void Watch();
   // False: not everything could be seen.
   bool LookAtPast();

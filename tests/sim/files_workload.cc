@@ -25,6 +25,34 @@ FileOperation::Name DrawName(const FileLoad& load, Prng& prng) {
 
 std::string DrawFolder(Prng& prng) { return absl::StrCat("d", prng.Below(kFolders)); }
 
+// Mostly deferrable writes of whole pages, and around them all that can happen to such pages.
+FileOperation DrawTableOperation(const FileLoad& load, Prng& prng) {
+  constexpr uint64_t kTablePage = 4096;  // as the volume's
+  constexpr uint64_t kTablePages = 8;
+  constexpr Kind kOthers[] = {Kind::kMake,   Kind::kMake,  Kind::kMake,   Kind::kMake,
+                              Kind::kWrite,  Kind::kWrite, Kind::kWrite,  Kind::kResize,
+                              Kind::kResize, Kind::kPunch, Kind::kRename, Kind::kRemove};
+  const auto draw_table = [&] {
+    return FileOperation::Name{"", absl::StrCat("t", prng.Below(load.tables))};
+  };
+  FileOperation operation;
+  operation.at = draw_table();
+  operation.to = prng.OneIn(2) ? draw_table() : DrawName(load, prng);
+  operation.offset = prng.Below(kTablePages) * kTablePage;
+  operation.size = (1 + prng.Below(4)) * kTablePage;
+  operation.pattern = prng.OneIn(5) ? 0 : prng.Next();
+  if (!prng.OneIn(3)) {
+    operation.kind = Kind::kWrite;
+    operation.writing = compute::files::Writing::kDeferrable;
+    return operation;
+  }
+  operation.kind = kOthers[prng.Below(std::size(kOthers))];
+  if (prng.OneIn(3)) return operation;
+  operation.offset += prng.Below(kTablePage);
+  operation.size = 1 + prng.Below(kTablePage);
+  return operation;
+}
+
 }  // namespace
 
 compute::files::FileTime TimeOf(const FilePlace& place) {
@@ -38,6 +66,7 @@ FilePlace PlaceAt(compute::files::FileTime time) {
 }
 
 FileOperation DrawFileOperation(const FileLoad& load, Prng& prng) {
+  if (load.tables > 0 && !prng.OneIn(4)) return DrawTableOperation(load, prng);
   constexpr Kind kKinds[] = {Kind::kMake,     Kind::kMake,   Kind::kMake,   Kind::kMakeFolder,
                              Kind::kMakeLink, Kind::kLink,   Kind::kRename, Kind::kRename,
                              Kind::kRename,   Kind::kRemove, Kind::kRemove, Kind::kWrite,
@@ -89,6 +118,7 @@ std::string Describe(const FileOperation& operation) {
   if (kind == Kind::kWrite || kind == Kind::kPunch) {
     absl::StrAppend(&text, ", ", operation.size, " bytes");
   }
+  if (operation.writing == compute::files::Writing::kDeferrable) text += ", deferrable";
   return text;
 }
 

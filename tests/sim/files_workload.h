@@ -1,5 +1,6 @@
 // What clients of a mounted volume do in the simulated world, all drawn from a seed: they make,
-// write, cut, link, rename and remove files that have few names, so that they meet.
+// write, cut, link, rename and remove files that have few names, so that they meet. In some runs they also
+// overwrite whole pages of a few tables with deferrable writes, as PostgreSQL does.
 //
 // An operation has a number in its mount, and the time of its number: so the newest time in a tree
 // says which operation was the last one, and the tree itself how many it holds.
@@ -29,6 +30,7 @@ struct FileLoad {
   uint32_t highest_offset = 60'000;
   bool reads_ahead = false;  // a page at a time; it needs a cache file
   uint32_t syncs_per_mille = 150;
+  uint32_t tables = 0;  // none: no write is deferrable, and every sync has Scope::kAll
   // Mean time between backtracks; zero: none. Each happens before a mount, never under one.
   Duration backtrack_every;
   // Of the mount (files/mount/mounted_files.h).
@@ -74,6 +76,7 @@ struct FileOperation {
   uint64_t offset = 0;
   uint64_t size = 0;
   uint64_t pattern = 0;  // of the bytes
+  compute::files::Writing writing = compute::files::Writing::kInOrder;
 };
 
 FileOperation DrawFileOperation(const FileLoad& load, Prng& prng);
@@ -125,7 +128,8 @@ compute::files::Answer<compute::files::Ino> Do(const FileOperation& operation, F
     case Kind::kRemove:
       return {files.Remove(folder, name, S_ISDIR(found.value.mode), now).error, file};
     case Kind::kWrite:
-      return {files.Write(file, operation.offset, BytesOf(operation), now).error};
+      return {
+          files.Write(file, operation.offset, BytesOf(operation), now, operation.writing).error};
     case Kind::kResize: {
       compute::files::Alteration change;
       change.size = operation.offset;

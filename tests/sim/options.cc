@@ -187,6 +187,17 @@ SimOptions DrawWithoutLoad(uint64_t seed) {
   return options;
 }
 
+// In a third of the runs. Their windows are larger and last longer, or few writes would stay deferred.
+void DrawTables(uint64_t seed, FileLoad& files) {
+  if (seed % 3 != 2) return;
+  Draws draws(seed ^ 0x7461626c6573ULL);
+  files.tables = static_cast<uint32_t>(draws.Between(1, 3));
+  const size_t more_bytes = draws.Between(16 << 10, 128 << 10);
+  files.flush_bytes += more_bytes;
+  files.most_bytes += more_bytes;
+  files.flush_after = files.flush_after + draws.Micros(0, 2'000'000);
+}
+
 }  // namespace
 
 SimOptions DrawSqlOptions(uint64_t seed) {
@@ -224,6 +235,7 @@ SimOptions DrawFileOptions(uint64_t seed) {
   files.flush_bytes = draws.Between(4 << 10, 128 << 10);
   files.most_bytes = files.flush_bytes * draws.Between(1, 6);
   files.flush_after = draws.Micros(20'000, 1'500'000);
+  DrawTables(seed, files);
   options.writer.packs_log = !draws.OneIn(3);
   if (draws.OneIn(2)) files.backtrack_every = draws.Micros(1'500'000, 8'000'000);
   if (draws.OneIn(2)) {
@@ -420,7 +432,7 @@ std::string SimOptions::Describe() const {
                     " offset=", files.highest_offset, " syncs=", files.syncs_per_mille,
                     "/1000 most_pages=", files.most_pages, " cached=", files.cache_pages,
                     " flush=", files.flush_bytes, "/", files.flush_after.millis(),
-                    "ms most_bytes=", files.most_bytes,
+                    "ms most_bytes=", files.most_bytes, " tables=", files.tables,
                     " backtrack=", files.backtrack_every.millis(), "ms\n");
   }
   if (repair.on) {

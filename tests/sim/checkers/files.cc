@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "quorum/base/marks.h"
 
 namespace hexad::sim {
 namespace {
@@ -79,7 +80,9 @@ void FilesChecker::OnDone(const FileDone& done) {
 void FilesChecker::OnSynced(TimelineId timeline, const FilesSynced& synced) {
   const Commit* commit = CommitAt(timeline, synced.vdl);
   if (commit == nullptr) return;
-  synced_.push_back({commit, Stands({synced.mount, synced.number})});
+  const FilePlace place{synced.mount, synced.number};
+  const bool is_complete = synced.scope == compute::files::Scope::kAll;
+  synced_.push_back({commit, Stands(place), is_complete ? place : FilePlace()});
   for (const State& found : seen_) CheckDurable(synced_.back(), found);
 }
 
@@ -101,11 +104,43 @@ FilesChecker::Twin* FilesChecker::TwinAt(const FilePlace& place) {
   for (; line.done < place.number; ++line.done) {
     const FileOperation& operation = line.operations[line.done];
     const FilePlace own{place.mount, line.done + 1};
+    if (line.done == line.recorded) Record(line);
     const int error = Do(operation, line.twin, TimeOf(own)).error;
     Expect(error == 0, Text(own), " (", Describe(operation),
            ") was done; the twin refuses it with error ", error);
   }
   return &line.twin;
+}
+
+void FilesChecker::Record(Line& line) {
+  using Kind = FileOperation::Kind;
+  const FileOperation& operation = line.operations[line.recorded++];
+  if (operation.kind < Kind::kWrite || operation.kind == Kind::kReserve) return;
+  compute::files::Ino folder = compute::files::kRoot;
+  if (!operation.at.folder.empty()) folder = line.twin.Find(folder, operation.at.folder).value.ino;
+  const auto file = line.twin.Find(folder, operation.at.name);
+  if (!file.ok()) return;  // the twin will refuse the operation
+  const uint64_t end =
+      operation.kind == Kind::kResize ? file.value.size : operation.offset + operation.size;
+  ByteHistory::Change change{line.recorded, operation.offset, end};
+  if (operation.writing == compute::files::Writing::kDeferrable && end <= file.value.size) {
+    change.replaced = line.twin.Read(file.value.ino, operation.offset, operation.size).value;
+  }
+  line.histories[file.value.ino].Add(std::move(change));
+}
+
+FilesChecker::ByteHistory::Numbers FilesChecker::UndoMissing(const FilesSeen& seen,
+                                                             const FilePlace& place,
+                                                             Twin& twin) const {
+  const auto& histories = lines_.at(place.mount).histories;
+  ByteHistory::Numbers missing;
+  for (const FileSeen& file : *seen.files) {
+    const auto history = histories.find(file.about.ino);
+    const auto model = twin.files.find(file.about.ino);
+    if (history == histories.end() || model == twin.files.end()) continue;
+    missing.merge(history->second.UndoMissing(place.number, file.bytes, model->second.bytes));
+  }
+  return missing;
 }
 
 void FilesChecker::OnRead(const FileRead& read) {
@@ -130,18 +165,26 @@ void FilesChecker::OnSeen(TimelineId timeline, const FilesSeen& seen) {
     lines_.emplace(place.mount, Line{{}, Twin(newest)});
   }
   Twin found{compute::files::FileTime()};
+  ByteHistory::Numbers missing;
   if (place.mount != 0) {
     Twin* twin = TwinAt(place);
     if (twin == nullptr) return Fail(absl::StrCat("nobody has done ", Text(place)));
-    Compare(seen, place, *twin);
     found = *twin;
+    missing = UndoMissing(seen, place, found);
+    Compare(seen, place, found);
+  }
+  if (!missing.empty()) {
+    SOMETIMES(commit_lacks_a_deferred_write);
+    if (seen.mount != 0) SOMETIMES(mount_starts_without_a_deferred_write);
+    if (timeline != kVolume) SOMETIMES(clone_lacks_a_deferred_write);
   }
   const bool has_made_it = place.mount != 0 && place.mount == seen.mount;
-  const State state{CommitAt(timeline, seen.read_point), has_made_it ? FilePlace() : place};
+  const State state{CommitAt(timeline, seen.read_point), has_made_it ? FilePlace() : place,
+                    std::move(missing)};
   if (state.commit == nullptr) return;
   CheckOrder(seen.process, state);
   CheckAncestry(seen.process, state);
-  for (const State& synced : synced_) CheckDurable(synced, state);
+  for (const Synced& synced : synced_) CheckDurable(synced, state);
   seen_.push_back(state);
   if (seen.mount == 0 || has_made_it) return;
   found.ForgetAllNameless();
@@ -177,6 +220,8 @@ void FilesChecker::CheckOrder(ProcessId process, const State& found) {
     return later.commit->Includes(*earlier.commit) && !Holds(later.newest, earlier.newest);
   };
   for (const State& other : seen_) {
+    CheckWritesStay(other, found);
+    CheckWritesStay(found, other);
     if (!loses(other, found) && !loses(found, other)) continue;
     return Fail(absl::StrCat("at ", Text(*other.commit), " the newest was ", Text(other.newest),
                              "; process ", process, " finds ", Text(found.newest), " at ",
@@ -184,8 +229,26 @@ void FilesChecker::CheckOrder(ProcessId process, const State& found) {
   }
 }
 
-void FilesChecker::CheckDurable(const State& synced, const State& found) {
-  if (!found.commit->Includes(*synced.commit) || Holds(found.newest, synced.newest)) return;
+// A later mount needs no check: it builds on a state that was seen.
+void FilesChecker::CheckWritesStay(const State& earlier, const State& later) {
+  if (later.missing.empty() || earlier.newest.mount != later.newest.mount) return;
+  if (!later.commit->Includes(*earlier.commit)) return;
+  for (const uint64_t number : later.missing) {
+    if (number > earlier.newest.number || earlier.missing.contains(number)) continue;
+    return Fail(absl::StrCat(Text(*earlier.commit), " has ",
+                             Text(FilePlace{later.newest.mount, number}), ", a deferred write; ",
+                             Text(*later.commit), " lacks it"));
+  }
+}
+
+void FilesChecker::CheckDurable(const Synced& synced, const State& found) {
+  if (!found.commit->Includes(*synced.commit)) return;
+  if (!found.missing.empty() && found.newest.mount == synced.complete.mount) {
+    const FilePlace oldest{found.newest.mount, *found.missing.begin()};
+    Expect(oldest > synced.complete, "a client was told that all up to ", Text(synced.complete),
+           " is durable; ", Text(*found.commit), " lacks ", Text(oldest), ", a deferred write");
+  }
+  if (Holds(found.newest, synced.newest)) return;
   Fail(absl::StrCat("a client was told that ", Text(synced.newest), " is durable; at ",
                     Text(*found.commit), " the newest is ", Text(found.newest)));
 }

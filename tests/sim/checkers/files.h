@@ -6,12 +6,16 @@
 //     other side of a clone's fork.
 //   - k never decreases from a commit to its descendants.
 //   - All readers of a commit find the same k, whether they read the parent or a clone.
+//
+// Deferrable overwrites among those k may be missing, as tests/model/byte_history.h allows: none is torn.
+// But none is missing after a sync of Scope::kAll, or after an ancestor commit had it.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "tests/model/byte_history.h"
 #include "tests/model/file_system_twin.h"
 #include "tests/sim/checker.h"
 #include "tests/sim/checkers/commit_tree.h"
@@ -26,10 +30,17 @@ class FilesChecker : public Checker {
 
  private:
   using Twin = compute::files::Twin;
+  using ByteHistory = compute::files::ByteHistory;
   using Commit = CommitTree::Commit;
   struct State {
     const Commit* commit = nullptr;
     FilePlace newest;
+    ByteHistory::Numbers missing = {};  // deferred writes of the mount of `newest`
+  };
+  struct Synced {
+    const Commit* commit = nullptr;
+    FilePlace newest;
+    FilePlace complete;  // no write of this mount is missing up to here; {}: Scope::kOrdered
   };
   // What a mount that writes found, and what its clients have done since.
   struct Line {
@@ -39,6 +50,8 @@ class FilesChecker : public Checker {
     // `base` with the first `done` of them.
     Twin twin = base;
     uint64_t done = 0;
+    std::map<compute::files::Ino, ByteHistory> histories = {};
+    uint64_t recorded = 0;  // operations that `histories` covers; at least `done`
   };
 
   void Dispatch(TimelineId timeline, const Event& event);
@@ -49,12 +62,17 @@ class FilesChecker : public Checker {
   void OnRead(const FileRead& read);
   // nullptr: nobody has done that.
   Twin* TwinAt(const FilePlace& place);
+  // Adds the line's next operation to its histories. REQUIRES: its twin has all operations before it.
+  static void Record(Line& line);
+  // Removes from `twin`, which is at `place`, the deferred writes that were not seen, and returns them.
+  ByteHistory::Numbers UndoMissing(const FilesSeen& seen, const FilePlace& place, Twin& twin) const;
   void Compare(const FilesSeen& seen, const FilePlace& place, Twin& twin);
   // Fails and returns nullptr if there is no such commit.
   const Commit* CommitAt(TimelineId timeline, Lsn lsn);
   void CheckAncestry(ProcessId process, const State& found);
   void CheckOrder(ProcessId process, const State& found);
-  void CheckDurable(const State& synced, const State& found);
+  void CheckWritesStay(const State& earlier, const State& later);
+  void CheckDurable(const Synced& synced, const State& found);
   // The operation that a mount without any of its own stands at.
   FilePlace Stands(FilePlace place) const;
   // Is `earlier` in the history that ends with `place`?
@@ -65,7 +83,7 @@ class FilesChecker : public Checker {
   std::map<uint64_t, Line> lines_;                   // by mount
   std::map<const Commit*, FilePlace> issued_after_;  // the last operation that a commit can hold
   std::vector<State> seen_;
-  std::vector<State> synced_;
+  std::vector<Synced> synced_;
 };
 
 }  // namespace hexad::sim
