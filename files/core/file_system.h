@@ -105,6 +105,8 @@ class FileSystem {
   // every change that cannot free space.
   void set_disk_state(quorum::SpaceState state) { disk_state_ = state; }
 
+  // No later change becomes durable before the writes that are deferred now.
+  void EndDeferral() { store_.EndDeferral(); }
   // Everything since the last call, added to `mtr`. False: nothing has changed. The pages stay here
   // until ChangesTaken.
   bool TakeChanges(Mtr& mtr, Scope scope = Scope::kAll);

@@ -54,7 +54,7 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new, Writing how) {
     INVARIANT(!IsInWindow(page));
     deferred_.insert(page);
   } else if (deferred_.contains(page)) {
-    window_.merge(deferred_);  // alone, the page might be a part of a write
+    EndDeferral();  // alone, the page might be a part of a write
   } else {
     window_.insert(window_.end(), page);
   }
@@ -155,7 +155,7 @@ void PageStore::MakeClean(PageNo page, Frame& frame) {
 }
 
 bool PageStore::TakeChanges(Mtr& mtr, Scope scope) {
-  if (scope == Scope::kAll) window_.merge(deferred_);
+  if (scope == Scope::kAll) EndDeferral();
   if (window_.empty()) return false;
   const size_t changes = mtr.changes().size();
   mtr.Reserve(mtr.bytes() + std::min(changed_bytes_, window_.size() * page_size_));

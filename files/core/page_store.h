@@ -49,6 +49,7 @@ class PageStore {
   // The page changes. `is_new`: whatever it held before is gone, and nobody needs to know it.
   // REQUIRES: it is here or new, and not both deferrable and IsInWindow.
   void Put(PageNo page, PageImage image, bool is_new, Writing how = Writing::kInOrder);
+  void EndDeferral() { window_.merge(deferred_); }
   // True if every MTR that is taken next has the page.
   bool IsInWindow(PageNo page) const;
   bool IsDeferred(PageNo page) const { return deferred_.contains(page); }

@@ -82,7 +82,7 @@ struct Space {
 enum class Renaming : uint8_t { kReplace, kKeep, kExchange };  // what of the name that is there
 
 // kDeferrable: a write that only replaces stored bytes may become durable after later changes. It stays
-// atomic, and never becomes durable before an earlier change.
+// atomic, and never becomes durable before an earlier change that was in order.
 enum class Writing : uint8_t { kInOrder, kDeferrable };
 // Of an MTR or a sync. kOrdered leaves deferred writes behind.
 enum class Scope : uint8_t { kOrdered, kAll };

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -118,13 +119,16 @@ void Sync(fuse_req_t request, fuse_ino_t file, int data_only, fuse_file_info*) {
   MountedFiles& files = FilesOf(request);
   const pid_t thread = fuse_req_ctx(request)->pid;
   files.Heard(CallerOf(thread, Ino(file)));
-  const auto prepare = [file = Ino(file), data_only](MountState& state) {
+  const auto prepare = [file = Ino(file), data_only,
+                        serves_postgres = ContextOf(request).serves_postgres](MountState& state) {
     const int error = data_only != 0 ? 0 : state.files.KeepTime(file).error;
-    return Answer<Scope>{error, ScopeOfSync(state.lookups.NameOf(file))};
+    const std::string_view name = state.lookups.NameOf(file);
+    return Answer<std::optional<Scope>>{
+        error, serves_postgres ? StartPostgresSync(state.files, name) : Scope::kAll};
   };
-  const auto sync = [request, &files, thread](const Answer<Scope>& scope) {
-    if (!scope.ok()) return (void)fuse_reply_err(request, scope.error);
-    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread, scope.value);
+  const auto sync = [request, &files, thread](const Answer<std::optional<Scope>>& scope) {
+    if (!scope.ok() || !scope.value.has_value()) return (void)fuse_reply_err(request, scope.error);
+    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread, *scope.value);
   };
   // As a read, which neither waits for room nor is refused during an unmount.
   files.Read(prepare, sync, thread);

@@ -2,13 +2,17 @@
 //
 // A commit ships only WAL: an overwrite of a relation's page is deferred, and a sync of WAL leaves it
 // behind. That is safe, because replay redoes the change until a checkpoint has synced the relation.
-// Every other sync takes all pages, so none is left behind by pg_control either.
+//
+// A sync of a relation waits for nothing: it only ends the deferral. PostgreSQL relies on it through a
+// later sync, of a commit record or of pg_control, and the volume keeps their order. So a new index costs
+// no commit of its own. Every other sync takes all pages.
 //
 // The kernel's writeback cache would also save requests, but it writes back half pages (decision 0018).
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "files/core/file_system.h"
@@ -38,8 +42,11 @@ inline Writing PostgresWriting(std::string_view name, const WritePart& write) {
   return is_deferrable ? Writing::kDeferrable : Writing::kInOrder;
 }
 
-inline Scope ScopeOfSync(std::string_view name) {
-  return IsWalSegment(name) ? Scope::kOrdered : Scope::kAll;
+// Likewise. Returns what must be durable before the reply, if anything.
+inline std::optional<Scope> StartPostgresSync(FileSystem& files, std::string_view name) {
+  if (!IsRelationFile(name)) return IsWalSegment(name) ? Scope::kOrdered : Scope::kAll;
+  files.EndDeferral();
+  return std::nullopt;
 }
 
 // Call after each write. It keeps WAL out of the caches: that is about half of what a server writes,

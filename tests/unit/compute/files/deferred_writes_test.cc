@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -86,6 +87,26 @@ TEST_F(DeferredWritesTest, ASyncOfTheLogCarriesNoOverwrittenPage) {
   Commit(Scope::kAll);
   EXPECT_EQ(Stored("table"), Slot(2));
   EXPECT_EQ(files_->waiting_bytes(), 0U);
+}
+
+TEST_F(DeferredWritesTest, ASyncOfARelationWaitsForNothingButPrecedesTheNextCommit) {
+  const auto start_sync = [this](const char* name) {
+    std::optional<Scope> scope;
+    Do([&](MountState& state) {
+      scope = StartPostgresSync(state.files, name);
+      return Answer<Done>{};
+    });
+    return scope;
+  };
+  WriteSlot(0, 1);
+  Commit(Scope::kAll);
+  WriteSlot(0, 2);
+  EXPECT_EQ(start_sync("000000010000000000000001"), Scope::kOrdered);
+  EXPECT_EQ(start_sync("pg_control"), Scope::kAll);
+  EXPECT_EQ(start_sync("16384.1"), std::nullopt);
+  EXPECT_EQ(Write("log", "commit"), 0);
+  Commit(Scope::kOrdered);
+  EXPECT_EQ(Stored("table"), Slot(2));
 }
 
 TEST_F(DeferredWritesTest, SyncsOfTheLogDoNotKeepAPageBackForEver) {
@@ -173,14 +194,11 @@ TEST(PostgresFiles, OnlyWholePagesOfRelationsAreDeferred) {
   const WritePart page{.file = kRoot, .offset = kPostgresPage, .size = kPostgresPage};
   for (const char* name : {"16384", "16384.12", "1259_fsm", "4294967295_vm.1"}) {
     EXPECT_EQ(PostgresWriting(name, page), Writing::kDeferrable) << name;
-    EXPECT_EQ(ScopeOfSync(name), Scope::kAll) << name;
   }
   for (const char* name : {"", "pg_control", "xlogtemp.77", "000000010000000000000001"}) {
     EXPECT_EQ(PostgresWriting(name, page), Writing::kInOrder) << name;
   }
   EXPECT_EQ(PostgresWriting("16384", {.file = kRoot, .size = 5000}), Writing::kInOrder);
-  EXPECT_EQ(ScopeOfSync("000000010000000000000001"), Scope::kOrdered);
-  EXPECT_EQ(ScopeOfSync("pg_control"), Scope::kAll);
 }
 
 }  // namespace
