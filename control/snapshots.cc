@@ -10,7 +10,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
+#include "compute/repair/catalog.h"
 #include "control/volume_policy.h"
+#include "process/messages/explain.h"
 #include "process/status_macros.h"
 
 namespace hexad::control {
@@ -69,6 +71,28 @@ absl::Status DropAllSnapshots(const Connections& cluster, compute::VolumeId owne
       RETURN_IF_ERROR(DropSnapshot(cluster, *entry.policy.snapshot));
   }
   return absl::OkStatus();
+}
+
+// A writer begins its epoch and then looks for the record. So it is seen here, or it counts as a later use.
+absl::StatusOr<compute::VolumePolicy> BeginMove(const Connections& cluster,
+                                                const compute::VolumeEntry& volume, EpochId epoch) {
+  ASSIGN_OR_RETURN(const auto nodes, cluster.ConnectNodes());
+  compute::RegisterClient registers(nodes);
+  RETURN_IF_ERROR(
+      compute::RecordDrop(registers, volume.timeline, volume.name, Duration::Seconds(5)));
+  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
+  ASSIGN_OR_RETURN(const compute::VolumeEntry announced, engine->Find(volume.name));
+  ASSIGN_OR_RETURN(const auto reader,
+                   engine->Open(volume.name, compute::OpenOptions::ForInspection()));
+  const compute::VolumeStatus now = reader->Status();
+  if (now.manifest.timeline != volume.timeline || !now.history ||
+      now.history->path.epoch() != epoch) {
+    return process::Failed(absl::StatusCode::kAborted,
+                           {"another writer has opened volume " + volume.name,
+                            "the undo would lack its commits", "stop it, and repeat this command"});
+  }
+  return compute::VolumePolicy{
+      .uses = announced.policy.uses, .id = volume.id(), .moved_from = volume.timeline};
 }
 
 absl::StatusOr<Children> Children::List(compute::Cluster& cluster) {

@@ -35,6 +35,11 @@ absl::Status DropSnapshot(const Connections& cluster, const compute::SnapshotInf
 // Of every kind.
 absl::Status DropAllSnapshots(const Connections& cluster, compute::VolumeId owner);
 
+// Announces a move of the volume's name, and returns the policy for its CloneSpec. ABORTED if `epoch` is not
+// the newest. A writer that opens the volume after this check makes the move fail instead.
+absl::StatusOr<compute::VolumePolicy> BeginMove(const Connections& cluster,
+                                                const compute::VolumeEntry& volume, EpochId epoch);
+
 // The clones and named snapshots of all volumes. A branch that has one does not expire.
 struct Children {
   static absl::StatusOr<Children> List(compute::Cluster& cluster);

@@ -57,11 +57,21 @@ bool HasOwnCommit(const VolumeStatus& volume) {
          volume.history->path.Visible(volume.manifest.timeline, volume.vdl);
 }
 
-// REQUIRES: others can see the use by now (servers/core/branch_expiry.h).
-absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
-  if (entry.policy.expire_ms == 0) return absl::OkStatus();
+absl::Status CountUse(RegisterClient& registers, const VolumeEntry& entry) {
   return ChangePolicy(registers, entry.name, entry.timeline,
                       [](VolumePolicy& policy) { policy.NoteUse(WallClockNow().value() / 1'000); });
+}
+
+// REQUIRES: others can see the use by now (servers/core/branch_expiry.h).
+absl::Status RecordUse(RegisterClient& registers, const VolumeEntry& entry) {
+  return entry.policy.expire_ms == 0 ? absl::OkStatus() : CountUse(registers, entry);
+}
+
+// A drop record may announce a move of the name. Then either this use makes the move fail, or the name has
+// moved and this is NOT_FOUND (docs/internals/forks.md, "Moving a name"). REQUIRES: the epoch has begun.
+absl::Status RecordWriter(RegisterClient& registers, const VolumeEntry& entry) {
+  ASSIGN_OR_RETURN(const std::string drop, registers.Peek(DropKey(entry.timeline), kNameTimeout));
+  return drop.empty() ? RecordUse(registers, entry) : CountUse(registers, entry);
 }
 
 // Reading needs no write quorum, and without one no branch expires.
@@ -457,7 +467,7 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (options.read_only) return volume;
   // The creation may be unfinished, unless an earlier writer has confirmed it and committed.
   if (!HasOwnCommit(volume->Status())) may = ConfirmName(registers_, name, entry->timeline);
-  if (may.ok()) may = RecordUse(registers_, *entry);
+  if (may.ok()) may = RecordWriter(registers_, *entry);
   if (!may.ok()) return may;
   return volume;
 }

@@ -93,6 +93,12 @@ absl::StatusOr<std::string> MoveName(const std::string& now, const std::string& 
                          absl::StrCat("volume ", entry.name, " was changed meanwhile; try again"));
   }
   RETURN_IF_ERROR(CheckUnprotected(entry.policy, entry.name));
+  if (entry.policy.uses != move.uses) {
+    return MakeUserError(
+        UserError::kRetry,
+        absl::StrCat("another writer has opened volume ", entry.name,
+                     ", and the undo would lack its commits; stop it, and try again"));
+  }
   entry.policy.id = move.id;
   entry.policy.rewinds = std::max(entry.policy.rewinds, move.rewinds) + 1;
   entry.policy.moved_from = move.moved_from;

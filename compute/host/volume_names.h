@@ -35,7 +35,7 @@ absl::StatusOr<std::string> RegisterVolume(const std::string& now, const std::st
                                            const VolumeEntry& entry);
 // Gives the name of timeline `entry.policy.moved_from` to `entry`. The volume keeps its policy, apart from
 // what `entry` says about the move. PERMISSION_DENIED if it is protected. UNAVAILABLE if it was dropped,
-// moved or fenced since `before`.
+// moved or fenced since `before`, or if its `uses` are no longer those in `entry`.
 absl::StatusOr<std::string> MoveName(const std::string& now, const std::string& before,
                                      VolumeEntry entry);
 

@@ -33,6 +33,7 @@ struct Move {
   SnapshotInfo target;
   bool is_in_compute = false;
   std::shared_ptr<compute::Volume> writer = nullptr;
+  EpochId epoch = {};  // of `writer`, in which it took the undo
 };
 
 // The backup continues in a new series, which records the old one as its origin.
@@ -67,6 +68,7 @@ absl::StatusOr<Move> PlanMove(const Launcher& launcher, const std::string& volum
 absl::Status KeepLastState(Launcher& launcher, Move& move, const std::string& undo) {
   const std::string& name = move.volume.name;
   ASSIGN_OR_RETURN(move.writer, FenceWriters(launcher, name));
+  move.epoch = move.writer->Status().epoch;
   const int64_t now_ms = compute::WallClockNow().value() / 1'000;
   const SnapshotInfo last{compute::SnapshotKind::kUndo, undo, move.volume.id(), name, now_ms,
                           now_ms + kUndoLifetimeMs};
@@ -77,15 +79,9 @@ absl::Status KeepLastState(Launcher& launcher, Move& move, const std::string& un
 
 absl::Status SwapTimeline(Launcher& launcher, const Move& move) {
   const compute::VolumeStatus old = move.writer->Status();
-  if (old.mode == compute::VolumeMode::kFenced || old.manifest.timeline != move.volume.timeline) {
-    return process::Failed(absl::StatusCode::kAborted,
-                           {"another writer has opened volume " + old.name,
-                            "the undo would lack its commits", "stop it, and repeat this command"});
-  }
   compute::CloneSpec spec{control::VolumeNameOf(move.target), old.name, {}, Lsn()};
-  spec.policy = {.id = move.volume.id(),
-                 .moved_from = move.volume.timeline,
-                 .is_copy = compute::files::IsCopy(old, move.volume.policy)};
+  ASSIGN_OR_RETURN(spec.policy, control::BeginMove(launcher.cluster(), move.volume, move.epoch));
+  spec.policy->is_copy = compute::files::IsCopy(old, move.volume.policy);
   spec.retention = old.manifest.retention;
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   RETURN_IF_ERROR(engine->Clone(spec).status());
@@ -138,7 +134,10 @@ absl::Status CheckMayMove(const Launcher& launcher, const std::string& volume,
       continue;
     return process::Refused(
         {what, absl::StrCat("its ", NameOf(job.id.kind), " cannot follow, and must begin anew"),
-         process::Command(job.id.StopWords())});
+         process::Command(job.id.StopWords()) + "; then repeat this command" +
+             (job.id.kind == control::JobKind::kMirror
+                  ? ", drop the volume in the mirror's cluster, and start the mirror again"
+                  : "")});
   }
   GuardChecks checks;
   checks.readers =

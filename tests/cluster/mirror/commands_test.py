@@ -47,6 +47,9 @@ class CommandsTest(MirrorTest):
         self.check_refused_starts(east, west)
         self.check_reads_and_refusals(west)
 
+        east.hexad("clone", "shop", "fixed")
+        self.assertIn("start the mirror again", east.hexad("clone", "fixed", "shop", "--replace", code=REFUSED))
+
         before = east.cluster.volume("shop")["vdl"]
         east.sql("insert into t(n) values (2)", "shop")
         west.follow("shop", east)

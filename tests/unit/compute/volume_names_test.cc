@@ -140,6 +140,14 @@ TEST_F(MoveNameTest, DoesNotReviveADroppedVolume) {
   EXPECT_EQ(name_.Owner(), 0U);
 }
 
+TEST_F(MoveNameTest, YieldsToAWriterThatCameAfterTheUndo) {
+  old_.policy.NoteUse(1);
+  const std::string used = EncodeEntry(old_);
+  EXPECT_EQ(UserErrorOf(MoveName(used, used, new_).status()), UserError::kRetry);
+  new_.policy.uses = old_.policy.uses;
+  EXPECT_TRUE(MoveName(used, used, new_).ok());
+}
+
 TEST_F(MoveNameTest, RespectsAProtectionThatWasSetMeanwhile) {
   old_.policy.is_protected = true;
   EXPECT_TRUE(absl::IsPermissionDenied(MoveName(EncodeEntry(old_), before_, new_).status()));
