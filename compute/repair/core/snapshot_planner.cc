@@ -75,22 +75,27 @@ void Thin(std::vector<SnapshotInfo>& series, int64_t keep_ms, std::optional<int6
   series = std::move(kept);
 }
 
-// Named snapshots go only when they expire. A low disk takes the oldest of the others, one at a time.
+// Named snapshots go only when they expire, and keep their dropped volume for its settings. A low disk takes
+// the oldest of the others, one at a time.
 void DropKeptStates(const SnapshotFacts& facts, std::optional<int64_t> wall_ms, bool frees_disk,
                     std::vector<SnapshotInfo>& drop) {
   std::vector<SnapshotInfo> states = facts.snapshots;
   std::erase_if(states, [](const auto& one) { return one.kind == SnapshotKind::kAutomatic; });
   std::ranges::stable_sort(states, std::greater(), &SnapshotInfo::time_ms);
   int64_t oldest_ms = INT64_MAX;
+  std::set<VolumeId> with_named;
   for (const SnapshotInfo& state : states) {
     if (state.kind != SnapshotKind::kNamed) oldest_ms = state.time_ms;
+    if (state.kind == SnapshotKind::kNamed) with_named.insert(state.volume_id);
   }
   std::map<VolumeId, size_t> undos;
   std::set<std::pair<int64_t, std::string>> drops;
   for (const SnapshotInfo& state : states) {
     bool goes = wall_ms && state.expires_ms != 0 && *wall_ms >= state.expires_ms;
     if (state.kind == SnapshotKind::kUndo) goes |= ++undos[state.volume_id] > kMaxUndoSnapshots;
-    if (state.kind == SnapshotKind::kDropped) {
+    if (state.kind == SnapshotKind::kDropped && with_named.contains(state.volume_id)) {
+      goes = false;
+    } else if (state.kind == SnapshotKind::kDropped) {
       drops.emplace(state.time_ms, state.group.empty() ? state.volume : state.group);
       goes |= drops.size() > kMaxDroppedVolumes;
     }
@@ -177,7 +182,8 @@ void SnapshotPlanner::DropStrays(const SnapshotFacts& facts, Instant now, Snapsh
   for (const SnapshotInfo& snapshot : facts.snapshots) {
     names.emplace(snapshot.volume_id, snapshot.name);
     if (snapshot.kind != SnapshotKind::kDropped) continue;
-    if (std::ranges::count(plan.drop, snapshot) > 0) {
+    const bool is_overdue = now >= ages_count_from_ && facts.wall_ms >= snapshot.expires_ms;
+    if (is_overdue || std::ranges::count(plan.drop, snapshot) > 0) {
       purged.insert(snapshot.volume_id);
     } else {
       first_shard.try_emplace(snapshot.volume_id, snapshot.volume_id);
@@ -186,7 +192,7 @@ void SnapshotPlanner::DropStrays(const SnapshotFacts& facts, Instant now, Snapsh
   const auto before = std::exchange(stray_until_, {});
   for (const SnapshotInfo& snapshot : facts.snapshots) {
     const auto first = first_shard.find(snapshot.volume_id);
-    if (snapshot.kind == SnapshotKind::kDropped) continue;
+    if (snapshot.kind == SnapshotKind::kDropped || snapshot.kind == SnapshotKind::kNamed) continue;
     if (first != first_shard.end() && names.contains({first->second, snapshot.name})) continue;
     const bool may_be_missed =
         snapshot.kind != SnapshotKind::kAutomatic && !purged.contains(snapshot.volume_id);
@@ -224,8 +230,8 @@ SnapshotPlan SnapshotPlanner::Plan(const SnapshotFacts& facts, Instant now) {
   DropKeptStates(facts, wall_ms, facts.is_disk_scarce && !has_automatic, plan.drop);
   DropStrays(facts, now, plan);
   for (const SnapshotInfo& snapshot : plan.drop) {
-    INVARIANT(snapshot.kind != SnapshotKind::kNamed || snapshot.expires_ms != 0 ||
-              stray_until_.contains(SnapshotVolumeName(snapshot.volume_id, snapshot.name)));
+    INVARIANT(snapshot.kind != SnapshotKind::kNamed ||
+              (snapshot.expires_ms != 0 && facts.wall_ms >= snapshot.expires_ms));
   }
   return plan;
 }

@@ -78,13 +78,13 @@ class SnapshotPlanner {
   bool IsDue(const SnapshotSource& volume, const Series& series, int64_t wall_ms, Instant now);
   void PlanTakes(const SnapshotFacts& facts, std::map<VolumeId, Series>& series, Instant now,
                  SnapshotPlan& plan);
-  // Those without an owner, and those that the first shard of their group lacks.
+  // Those without an owner, and those that the first shard of their group lacks. Never a named one.
   void DropStrays(const SnapshotFacts& facts, Instant now, SnapshotPlan& plan);
 
   Duration period_;
   std::map<VolumeId, Watched> watched_;
   // A reset, an undrop and a group's snapshot take steps. So a stray stays for a period, or for a day if
-  // somebody made it on purpose, and may yet repeat an interrupted command.
+  // it is an undo, because somebody may yet repeat an interrupted command.
   std::map<std::string, Instant> stray_until_;  // by SnapshotVolumeName
   std::optional<int64_t> clock_offset_ms_;      // of the wall clock from `now`, at the last plan
   Instant ages_count_from_;                     // nothing expires for a day after the clock jumped

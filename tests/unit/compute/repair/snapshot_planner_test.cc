@@ -87,8 +87,8 @@ class SnapshotPlannerTest : public testing::Test {
           return one.kind == SnapshotKind::kDropped && one.volume_id == snapshot.volume_id;
         });
     const bool is_expired = snapshot.expires_ms != 0 && facts_.wall_ms >= snapshot.expires_ms;
+    EXPECT_TRUE(is_expired || snapshot.kind != SnapshotKind::kNamed) << snapshot.name;
     if (!has_owner || is_expired || snapshot.kind == SnapshotKind::kAutomatic) return;
-    EXPECT_NE(snapshot.kind, SnapshotKind::kNamed) << snapshot.name;
     const auto newer = std::ranges::count_if(facts_.snapshots, [&](const SnapshotInfo& one) {
       return one.kind == snapshot.kind && one != snapshot && one.time_ms >= snapshot.time_ms;
     });
@@ -208,7 +208,7 @@ TEST_F(SnapshotPlannerTest, ShardsHaveTheSameSnapshotsAlsoIfOneIsIdle) {
 
 TEST_F(SnapshotPlannerTest, ADroppedVolumeKeepsItsSnapshotsForADay) {
   Pass(kHourMs, 1);
-  Keep(SnapshotKind::kNamed, "mine", 1);
+  Keep(SnapshotKind::kUndo, "undo", 1);
   Keep(SnapshotKind::kDropped, "shop", 1, kDayMs);
   facts_.volumes.clear();
   const size_t all = facts_.snapshots.size();
@@ -218,8 +218,36 @@ TEST_F(SnapshotPlannerTest, ADroppedVolumeKeepsItsSnapshotsForADay) {
   EXPECT_THAT(facts_.snapshots, IsEmpty());
 }
 
+TEST_F(SnapshotPlannerTest, ANamedSnapshotOutlastsAVolumeThatIsLost) {
+  Pass(kHourMs, 1);
+  Keep(SnapshotKind::kNamed, "mine", 1);
+  Keep(SnapshotKind::kNamed, "expiring", 1, 2 * kDayMs);
+  facts_.volumes.clear();
+  for (int64_t minute = 0; minute < int64_t{3} * 24 * 60; ++minute) Turn();
+  EXPECT_THAT(NamesOf(SnapshotKind::kNamed), ElementsAre("mine"));
+  EXPECT_EQ(facts_.snapshots.size(), 1U);
+}
+
+TEST_F(SnapshotPlannerTest, ANamedSnapshotKeepsItsDroppedVolumeUntilTheDisksAreScarce) {
+  Keep(SnapshotKind::kNamed, "mine", 9);
+  Keep(SnapshotKind::kAutomatic, "auto", 9);
+  Keep(SnapshotKind::kDropped, "gone", 9, kDayMs);
+  for (uint64_t other = 10; other < 20; ++other) {
+    Turn();
+    Keep(SnapshotKind::kDropped, absl::StrCat("v", other), other, kDayMs);
+  }
+  Pass(3 * kDayMs);
+  EXPECT_THAT(NamesOf(SnapshotKind::kDropped), ElementsAre("gone"));
+  EXPECT_THAT(NamesOf(SnapshotKind::kAutomatic), IsEmpty());
+  facts_.is_disk_scarce = true;
+  Pass(2 * kDayMs);
+  EXPECT_THAT(NamesOf(SnapshotKind::kDropped), IsEmpty());
+  EXPECT_THAT(NamesOf(SnapshotKind::kNamed), ElementsAre("mine"));
+}
+
 TEST_F(SnapshotPlannerTest, ANameThatIsFreeForHoursKeepsItsSnapshots) {
   Keep(SnapshotKind::kNamed, "mine", 1);
+  Keep(SnapshotKind::kUndo, "undo", 1);
   for (int reset = 0; reset < 5; ++reset) {
     const auto volumes = std::exchange(facts_.volumes, {});
     for (int minute = 0; minute < 20 * 60; ++minute) Turn();
@@ -227,6 +255,7 @@ TEST_F(SnapshotPlannerTest, ANameThatIsFreeForHoursKeepsItsSnapshots) {
     Turn();
   }
   EXPECT_THAT(NamesOf(SnapshotKind::kNamed), ElementsAre("mine"));
+  EXPECT_THAT(NamesOf(SnapshotKind::kUndo), ElementsAre("undo"));
 }
 
 TEST_F(SnapshotPlannerTest, AClockThatIsAYearAheadForAWhileDeletesNothing) {
