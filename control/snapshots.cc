@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -63,14 +64,24 @@ absl::Status DropSnapshot(const Connections& cluster, const SnapshotInfo& snapsh
   return absl::IsNotFound(dropped) ? absl::OkStatus() : dropped;
 }
 
-absl::Status DropAllSnapshots(const Connections& cluster, compute::VolumeId owner) {
-  ASSIGN_OR_RETURN(const auto engine, cluster.ConnectEngine());
-  ASSIGN_OR_RETURN(const auto all, engine->ListSnapshots());
-  for (const compute::VolumeEntry& entry : all) {
-    if (entry.policy.snapshot->volume_id == owner)
-      RETURN_IF_ERROR(DropSnapshot(cluster, *entry.policy.snapshot));
+std::vector<SnapshotInfo> LastStates(std::vector<SnapshotInfo> all,
+                                     std::set<compute::VolumeId> existing) {
+  for (const SnapshotInfo& snapshot : all) {
+    if (snapshot.kind == compute::SnapshotKind::kDropped) existing.insert(snapshot.volume_id);
   }
-  return absl::OkStatus();
+  std::ranges::stable_sort(all, std::greater(), &SnapshotInfo::time_ms);
+  std::vector<SnapshotInfo> last;
+  for (const SnapshotInfo& snapshot : all) {
+    const bool is_named = snapshot.kind == compute::SnapshotKind::kNamed;
+    if (snapshot.kind == compute::SnapshotKind::kDropped ||
+        (is_named && existing.insert(snapshot.volume_id).second))
+      last.push_back(snapshot);
+  }
+  return last;
+}
+
+std::string IdText(compute::VolumeId id) {
+  return absl::StrCat(absl::Hex(id.value(), absl::kZeroPad16));
 }
 
 // A writer begins its epoch and then looks for the record. So it is seen here, or it counts as a later use.

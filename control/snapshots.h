@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,8 +33,13 @@ absl::StatusOr<compute::SnapshotInfo> TakeSnapshot(const Connections& cluster,
                                                    const compute::VolumePolicy& policy);
 // OK if it is gone already.
 absl::Status DropSnapshot(const Connections& cluster, const compute::SnapshotInfo& snapshot);
-// Of every kind.
-absl::Status DropAllSnapshots(const Connections& cluster, compute::VolumeId owner);
+
+// What an undrop can bring back, newest first: each snapshot of kind kDropped, and the newest named snapshot
+// of each volume that has none of that kind and is not `existing`, as after `hexad recover` gave it up.
+std::vector<compute::SnapshotInfo> LastStates(std::vector<compute::SnapshotInfo> all,
+                                              std::set<compute::VolumeId> existing);
+// What --id takes.
+std::string IdText(compute::VolumeId id);
 
 // Announces a move of the volume's name, and returns the policy for its CloneSpec. ABORTED if `epoch` is not
 // the newest. A writer that opens the volume after this check makes the move fail instead.

@@ -15,6 +15,8 @@
 #include "cli/snapshots/take_snapshot.h"
 #include "control/jobs/job_registers.h"
 #include "control/snapshots.h"
+#include "control/time_travel.h"
+#include "launcher/dynamodb/serve_tables.h"
 #include "launcher/look.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/snapshots/move_volume.h"
@@ -100,6 +102,17 @@ absl::Status MoveToSnapshot(const Session& session, launcher::Launcher& launcher
   return absl::OkStatus();
 }
 
+// Empty if it holds nothing.
+absl::StatusOr<std::string> ContentsOf(const launcher::Launcher& launcher,
+                                       const std::string& volume) {
+  ASSIGN_OR_RETURN(auto view, control::VolumeView::Of(launcher.cluster(), volume));
+  ASSIGN_OR_RETURN(const Lsn newest, view.ConfirmNewest());
+  if (newest.IsNone()) return "";
+  ASSIGN_OR_RETURN(const bool has_files, control::HoldsFiles(launcher.cluster(), volume));
+  if (has_files) return "files";
+  return launcher::HoldsTables(launcher, volume) ? "DynamoDB tables" : "SQL tables or raw pages";
+}
+
 absl::Status CheckAlike(const launcher::Launcher& launcher, const VolumeSet& source,
                         const VolumeSet& target, bool is_of_now) {
   ASSIGN_OR_RETURN(const auto theirs, ServerOrNone(launcher, source.volumes.front().name));
@@ -112,6 +125,12 @@ absl::Status CheckAlike(const launcher::Launcher& launcher, const VolumeSet& sou
   if (from.write != to.write) why = "their write quorums differ";
   if (source.name == target.name) why = "they are one volume";
   if (theirs.engine != ours.engine) why = "they do not have the same kind of server";
+  if (theirs.engine.empty() && ours.engine.empty()) {
+    ASSIGN_OR_RETURN(const std::string given, ContentsOf(launcher, source.name));
+    ASSIGN_OR_RETURN(const std::string held, ContentsOf(launcher, target.name));
+    if (given != held && !given.empty() && !held.empty())
+      why = absl::StrCat(source.name, " holds ", given, ", and ", target.name, " holds ", held);
+  }
   if (source.volumes.size() != target.volumes.size()) why = "their numbers of shards differ";
   if (source.volumes[0].page_size != target.volumes[0].page_size) why = "their page sizes differ";
   if (why.empty()) return absl::OkStatus();

@@ -1,5 +1,6 @@
-// hexad volume undrop NAME [--as NEW]
+// hexad volume undrop NAME [--as NEW] [--id ID]
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -11,6 +12,7 @@
 #include "cli/snapshots/take_snapshot.h"
 #include "cli/target.h"
 #include "control/server_register.h"
+#include "control/snapshots.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/branch_lock.h"
 #include "launcher/snapshots/dropped_volumes.h"
@@ -21,16 +23,24 @@ namespace {
 
 using compute::VolumeEntry;
 
-// The newest dropped volume of that name, or the newest of each shard of that group. The first shard is last,
-// because its server completes the group.
+struct UndropOptions {
+  std::string name;
+  std::string as;
+  std::string id;
+};
+
+// The newest dropped volume of that name and id, or the newest of each shard of that group. The first shard is
+// last, because its server completes the group.
 absl::StatusOr<std::vector<VolumeEntry>> ChooseDropped(const launcher::Launcher& launcher,
-                                                       const std::string& name) {
-  ASSIGN_OR_RETURN(const auto all, launcher::FindDropped(launcher, name));
+                                                       const std::string& name,
+                                                       const std::string& id) {
+  ASSIGN_OR_RETURN(const auto all, launcher::FindDropped(launcher, name, id));
   if (all.empty()) {
-    return process::Failed(absl::StatusCode::kNotFound,
-                           {"no dropped volume " + name + " is kept",
-                            "a drop can be undone for 24 hours, except that of a clone",
-                            process::Command({"volume", "list"})});
+    return process::Failed(
+        absl::StatusCode::kNotFound,
+        {"no dropped volume " + name + (id.empty() ? "" : " with the id " + id) + " is kept",
+         "a drop can be undone for 24 hours, except that of a clone without named snapshots",
+         process::Command({"volume", "list"})});
   }
   const std::string& group = all.front().policy.snapshot->group;
   if (group.empty()) return std::vector{all.front()};
@@ -53,21 +63,24 @@ absl::StatusOr<std::vector<VolumeEntry>> ChooseDropped(const launcher::Launcher&
   return chosen;
 }
 
-bool WasJustUndropped(const launcher::Launcher& launcher, const std::string& name) {
+bool WasJustUndropped(const launcher::Launcher& launcher, const std::string& name,
+                      const std::string& id) {
   const auto set = VolumeSet::Find(launcher, name);
   if (!set.ok()) return false;
+  const auto has_id = [&id](const VolumeEntry& one) { return control::IdText(one.id()) == id; };
+  if (!id.empty() && std::ranges::none_of(set->volumes, has_id)) return false;
   const auto& events = set->volumes.front().policy.events;
   return !events.empty() && events.back().what == "undrop";
 }
 
-absl::Status RunUndrop(const Session& session, const std::string& old_name, const std::string& as) {
-  const std::string& name = as.empty() ? old_name : as;
-  RETURN_IF_ERROR(launcher::CheckVolumeName(old_name));
+absl::Status RunUndrop(const Session& session, const UndropOptions& options) {
+  const std::string& name = options.as.empty() ? options.name : options.as;
+  RETURN_IF_ERROR(launcher::CheckVolumeName(options.name));
   RETURN_IF_ERROR(launcher::CheckVolumeName(name));
   ASSIGN_OR_RETURN(launcher::Launcher launcher, session.OpenCluster());
   ASSIGN_OR_RETURN(const auto lock, launcher::LockBranch(launcher, name));
-  const auto chosen = ChooseDropped(launcher, old_name);
-  if (absl::IsNotFound(chosen.status()) && WasJustUndropped(launcher, name)) {
+  const auto chosen = ChooseDropped(launcher, options.name, options.id);
+  if (absl::IsNotFound(chosen.status()) && WasJustUndropped(launcher, name, options.id)) {
     session.Say(absl::StrCat("volume ", name, " is back already"));
     if (session.json) session.Print({{"volume", name}});
     return absl::OkStatus();
@@ -80,6 +93,8 @@ absl::Status RunUndrop(const Session& session, const std::string& old_name, cons
   const compute::SnapshotInfo& last = *dropped.back().policy.snapshot;
   const std::string time = TimeText(last.time_ms * 1'000);
   session.Say(absl::StrCat("volume ", name, " is back, as it was at ", time));
+  if (last.kind == compute::SnapshotKind::kNamed)
+    session.Say("that is its snapshot " + last.name + "; later commits and its settings are lost");
   if (server && !last.group.empty()) {
     RETURN_IF_ERROR(RunGroupServer(session, launcher, *server, 0));
   } else if (server) {
@@ -96,15 +111,16 @@ absl::Status RunUndrop(const Session& session, const std::string& old_name, cons
 }  // namespace
 
 void AddVolumeUndrop(CLI::App& volume, Session& session) {
-  const auto name = std::make_shared<std::string>();
-  const auto as = std::make_shared<std::string>();
+  const auto options = std::make_shared<UndropOptions>();
   CLI::App* undrop = volume.add_subcommand(
-      "undrop", "Bring back a volume that was dropped in the last 24 hours, and start its server");
+      "undrop", "Bring back a dropped volume that volume list shows, and start its server");
   undrop->fallthrough();
-  undrop->add_option("NAME", *name, "Its name when it was dropped")->required();
-  undrop->add_option("--as", *as, "Give it this name instead")->type_name("NEW");
-  undrop->callback([&session, name, as] {
-    session.run = [&session, name, as] { return RunUndrop(session, *name, *as); };
+  undrop->add_option("NAME", options->name, "Its name when it was dropped")->required();
+  undrop->add_option("--as", options->as, "Give it this name instead")->type_name("NEW");
+  undrop->add_option("--id", options->id, "Which one of that name; default: the newest")
+      ->type_name("ID");
+  undrop->callback([&session, options] {
+    session.run = [&session, options] { return RunUndrop(session, *options); };
   });
 }
 

@@ -45,6 +45,7 @@ namespace {
 struct DropOptions {
   std::string name;
   std::string timeline;
+  std::string id;  // of a volume that is dropped already
   bool force = false;
   bool dry_run = false;
   bool if_exists = false;
@@ -55,6 +56,31 @@ struct DropOptions {
 const char* WhatOutlivesJob(control::JobKind kind) {
   return kind == control::JobKind::kBackup ? "the archive stays"
                                            : "the other cluster's volume stays";
+}
+
+std::string PurgeAdvice(const DropOptions& options) {
+  std::vector<std::string> words = {"volume", "drop", options.name, "--purge"};
+  if (options.force) words.emplace_back("--force");
+  return "to delete it and its snapshots for good: " + process::Command(words);
+}
+
+absl::Status CannotKeep(const std::string& name, const absl::Status& cause,
+                        const DropOptions& options) {
+  return process::Failed(
+      cause.code(), {"volume " + name + " was not dropped, because it cannot be kept for an undrop",
+                     process::ProblemOf(cause).what, PurgeAdvice(options)});
+}
+
+// Before anything is changed.
+absl::StatusOr<launcher::DropOutcome> ChooseOutcome(const launcher::Launcher& launcher,
+                                                    const compute::VolumeEntry& volume,
+                                                    const DropOptions& options) {
+  if (options.purge) return launcher::DropOutcome();
+  auto outcome = launcher::ForeseeDrop(launcher, volume);
+  if (!outcome.ok()) return CannotKeep(volume.name, outcome.status(), options);
+  if (outcome->fate != servers::DropFate::kNeedsPurge) return outcome;
+  return process::Refused({"the drop of volume " + options.name + " could not be undone",
+                           "disk space is too scarce to keep it", PurgeAdvice(options)});
 }
 
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
@@ -75,10 +101,15 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   }
   if (launcher::HoldsTables(launcher, name))
     effects.emplace_back("stop listing its DynamoDB backups, which stay as volumes");
-  const auto why_not_kept = options.purge ? "--purge" : launcher::WhyNotKept(launcher, entry);
-  effects.push_back(why_not_kept == absl::StatusOr<std::string>("")
-                        ? "keep its last state and its settings for 24 hours, for an undrop"
-                        : "delete its data and its snapshots for good");
+  const auto outcome = ChooseOutcome(launcher, entry, options);
+  WarnOfRefusal(outcome.status());
+  if (outcome.ok() && outcome->fate == servers::DropFate::kKept) {
+    effects.emplace_back("keep its last state and its settings for 24 hours, for an undrop");
+  } else {
+    effects.emplace_back(outcome.ok() && !options.purge
+                             ? "delete its data for good"
+                             : "delete its data and its snapshots for good");
+  }
   if (session.json) {
     session.Print({{"would_drop", name},
                    {"pgs", volume->pgs.size()},
@@ -147,7 +178,7 @@ struct PlannedDrop {
   bool force = false;
   DropGuards guards;
   std::optional<compute::SnapshotInfo> kept = {};  // its last state, for an undrop
-  std::string why_not_kept = {};
+  launcher::DropOutcome outcome = {};
   std::shared_ptr<compute::Volume> writer = nullptr;  // keeps others off from then on
 };
 
@@ -180,8 +211,7 @@ absl::StatusOr<PlannedDrop> PlanDrop(launcher::Launcher& launcher,
 }
 
 absl::Status KeepLastStateOf(launcher::Launcher& launcher, PlannedDrop& drop, int64_t time_ms) {
-  ASSIGN_OR_RETURN(drop.why_not_kept, launcher::WhyNotKept(launcher, drop.volume));
-  if (!drop.why_not_kept.empty()) return absl::OkStatus();
+  if (drop.outcome.fate != servers::DropFate::kKept) return absl::OkStatus();
   if (drop.force && !drop.guards.is_writer()) {
     ASSIGN_OR_RETURN(drop.writer, launcher::FenceWriters(launcher, drop.volume.name));
   }
@@ -196,13 +226,7 @@ absl::Status KeepLastStates(launcher::Launcher& launcher, std::map<std::string, 
   const int64_t time_ms = NowMicros() / 1'000;
   for (auto& [name, drop] : drops) {
     const absl::Status kept = KeepLastStateOf(launcher, drop, time_ms);
-    if (kept.ok()) continue;
-    return process::Failed(
-        kept.code(),
-        {"volume " + name + " was not dropped, because it cannot be kept for an undrop",
-         process::ProblemOf(kept).what,
-         "to delete it for good: " +
-             process::Command({"volume", "drop", options.name, "--purge"})});
+    if (!kept.ok()) return CannotKeep(name, kept, options);
   }
   return absl::OkStatus();
 }
@@ -230,8 +254,9 @@ absl::Status ExecuteDrop(const Session& session, launcher::Launcher& launcher,
   if (drop.kept) {
     session.Say("Undo, for 24 hours:  " + process::Command({"volume", "undrop", options.name}));
   } else {
-    if (!drop.why_not_kept.empty()) session.Say("that cannot be undone: " + drop.why_not_kept);
-    announced.Update(launcher::Purge(launcher, drop.volume.id()));
+    if (!options.purge) session.Say("that cannot be undone: " + drop.outcome.why_not_kept);
+    using enum launcher::NamedSnapshots;
+    announced.Update(launcher::Purge(launcher, drop.volume.id(), options.purge ? kGo : kStay));
   }
   announced.Update(CleanUp(session, launcher, name, drop.volume.id()));
   return announced;
@@ -250,7 +275,7 @@ absl::Status CleanUpFreeName(const Session& session, launcher::Launcher& launche
 // Returns whether there was a dropped volume of that name.
 absl::StatusOr<bool> PurgeDropped(const Session& session, launcher::Launcher& launcher,
                                   const DropOptions& options) {
-  ASSIGN_OR_RETURN(const auto dropped, launcher::FindDropped(launcher, options.name));
+  ASSIGN_OR_RETURN(const auto dropped, launcher::FindDropped(launcher, options.name, options.id));
   if (dropped.empty()) return false;
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   ASSIGN_OR_RETURN(const auto volumes, engine->List());
@@ -258,7 +283,8 @@ absl::StatusOr<bool> PurgeDropped(const Session& session, launcher::Launcher& la
     const compute::VolumeId id = entry.policy.snapshot->volume_id;
     const bool is_back = std::ranges::count(volumes, id, &compute::VolumeEntry::id) > 0;
     if (!options.dry_run)
-      RETURN_IF_ERROR(is_back ? FinishUndrop(launcher, entry) : launcher::Purge(launcher, id));
+      RETURN_IF_ERROR(is_back ? FinishUndrop(launcher, entry)
+                              : launcher::Purge(launcher, id, launcher::NamedSnapshots::kGo));
   }
   if (session.json) session.Print({{"purged", options.name}, {"dry_run", options.dry_run}});
   session.Say(absl::StrCat("the dropped volume ", options.name,
@@ -271,7 +297,11 @@ absl::Status ReportNoVolume(const Session& session, launcher::Launcher& launcher
   ASSIGN_OR_RETURN(const bool has_purged,
                    options.purge ? PurgeDropped(session, launcher, options) : false);
   if (has_purged) return absl::OkStatus();
-  if (!options.if_exists) return launcher::UnknownVolume(options.name);
+  if (!options.if_exists) {
+    const std::string which =
+        options.name + (options.id.empty() ? "" : " with the id " + options.id);
+    return launcher::UnknownVolume(which);
+  }
   if (session.json) {
     session.Print({{options.dry_run ? "would_drop" : "dropped", nullptr}});
     if (options.dry_run) session.Add("dry_run", true);
@@ -303,6 +333,7 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
     ASSIGN_OR_RETURN(lock, launcher::LockBranch(launcher, options.name));
     RETURN_IF_ERROR(launcher.dir().Reload());
   }
+  if (!options.id.empty()) return ReportNoVolume(session, launcher, options);
   RETURN_IF_ERROR(launcher::CheckIsNoShard(launcher, options.name));
   ASSIGN_OR_RETURN(const auto group, launcher::FindGroup(launcher, options.name));
   ASSIGN_OR_RETURN(const auto volumes, FindAllToDrop(launcher, options.name, group));
@@ -314,11 +345,12 @@ absl::Status RunDropByName(const Session& session, const DropOptions& options) {
       continue;
     }
     ASSIGN_OR_RETURN(PlannedDrop drop, PlanDrop(launcher, volume, options));
+    ASSIGN_OR_RETURN(drop.outcome, ChooseOutcome(launcher, volume, options));
     drops.emplace(name, std::move(drop));
   }
   for (auto& [name, drop] : drops)
     RETURN_IF_ERROR(drop.guards.KeepWritersOff(launcher, drop.force));
-  if (!options.purge) RETURN_IF_ERROR(KeepLastStates(launcher, drops, options));
+  RETURN_IF_ERROR(KeepLastStates(launcher, drops, options));
   const auto run = [&](const std::string& name) -> absl::Status {
     if (drops.contains(name)) return ExecuteDrop(session, launcher, drops.at(name), options);
     if (volumes.contains(name)) return ShowDrop(session, launcher, volumes.at(name), options);
@@ -366,6 +398,9 @@ void AddVolumeDrop(CLI::App& volume, Session& session) {
           "--purge", options->purge,
           "Free its space at once, with its snapshots; also for a volume that is dropped already")
       ->excludes(timeline);
+  drop->add_option("--id", options->id, "With --purge: only this dropped volume of that name")
+      ->type_name("ID")
+      ->needs("--purge");
   drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
   AddGuardFlags(*drop, {servers::Guard::kReaders, servers::Guard::kBackup, servers::Guard::kMirror},
                 options->overrides);

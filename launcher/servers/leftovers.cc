@@ -29,6 +29,18 @@ using control::ServerSpec;
 
 constexpr Duration kLeftoversTimeout = Duration::Seconds(5);
 
+// Lists a DynamoDB backup under another name, or with none, no more. A repetition finishes it.
+absl::Status MoveTableBackup(compute::RegisterClient& registers, const std::string& key,
+                             const std::string& value, const std::string& to) {
+  const auto set = [&registers](const std::string& which, const std::string& content) {
+    const auto change = [&content](const std::string& /*old*/) { return content; };
+    return registers.Change(which, kLeftoversTimeout, change).status();
+  };
+  const std::string clone = key.substr(key.rfind('/') + 1);
+  if (!to.empty()) RETURN_IF_ERROR(set(dynamodb::BackupRegisterPrefix(to) + clone, value));
+  return set(key, "");
+}
+
 // Each step reads the records first and the name second, and then removes them only if they are unchanged.
 // So it is also safe against the commands of other machines, which do not share its lock.
 class NameCleaner {
@@ -71,7 +83,8 @@ class NameCleaner {
     return absl::OkStatus();
   }
 
-  // No two backups have one key. A new volume ignores any that remain.
+  // No two backups have one key. A new volume ignores any that remain. For an undrop, each record moves
+  // under the name of the backup's own volume, and so goes when that is dropped.
   absl::Status RemoveTableBackups() {
     const std::string prefix = dynamodb::BackupRegisterPrefix(name_);
     compute::RegisterClient registers(nodes_);
@@ -79,10 +92,12 @@ class NameCleaner {
     if (backups.empty()) return absl::OkStatus();
     RETURN_IF_ERROR(ReadName());
     if (volume_) return absl::OkStatus();
-    const auto clear = [](const std::string& /*old*/) { return std::string(); };
     for (const auto& [key, value] : backups) {
-      RETURN_IF_ERROR(registers.Change(key, kLeftoversTimeout, clear).status());
-      removed_.table_backups.push_back(key.substr(prefix.size()));
+      const std::string clone = key.substr(prefix.size());
+      const absl::Status found = engine_->Find(clone).status();
+      if (absl::IsUnavailable(found)) return found;
+      RETURN_IF_ERROR(MoveTableBackup(registers, key, value, found.ok() ? clone : ""));
+      if (found.ok()) removed_.table_backups.push_back(clone);
     }
     return absl::OkStatus();
   }
@@ -178,6 +193,16 @@ absl::StatusOr<VolumeId> PrepareName(Launcher& launcher, const std::string& name
 absl::Status PrepareName(Launcher& launcher, const std::string& name) {
   ASSIGN_OR_RETURN(const process::UniqueFd lock, LockBranch(launcher, name));
   return PrepareName(launcher, name, AwaitsNothing).status();
+}
+
+absl::Status RelistTableBackup(const Launcher& launcher, const std::string& clone,
+                               const std::string& volume) {
+  if (!clone.starts_with(dynamodb::kBackupPrefix)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto nodes, launcher.cluster().ConnectNodes());
+  compute::RegisterClient registers(nodes);
+  const std::string key = dynamodb::BackupRegisterPrefix(clone) + clone;
+  ASSIGN_OR_RETURN(const std::string value, registers.Read(key, kLeftoversTimeout));
+  return value.empty() ? absl::OkStatus() : MoveTableBackup(registers, key, value, volume);
 }
 
 absl::StatusOr<RemovedLeftovers> CleanUpAfterDrop(Launcher& launcher, const std::string& name,

@@ -39,6 +39,10 @@ absl::StatusOr<compute::VolumeId> PrepareName(Launcher& launcher, const std::str
 // otherwise remove. REQUIRES: the caller does not hold LockBranch.
 absl::Status PrepareName(Launcher& launcher, const std::string& name);
 
+// For an undrop: if `clone` was a DynamoDB backup of a dropped volume, `volume` lists it from now on.
+absl::Status RelistTableBackup(const Launcher& launcher, const std::string& clone,
+                               const std::string& volume);
+
 struct RemovedLeftovers {
   std::vector<control::JobKind> jobs = {};
   std::vector<std::string> table_backups = {};  // these volumes stay

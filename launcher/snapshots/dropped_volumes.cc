@@ -1,7 +1,7 @@
 #include "launcher/snapshots/dropped_volumes.h"
 
 #include <algorithm>
-#include <functional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -61,10 +61,14 @@ absl::Status RestoreVolume(Launcher& launcher, const VolumeEntry& dropped,
   spec.policy->id = dropped.policy.snapshot->volume_id;
   spec.policy->snapshot.reset();
   spec.policy->AddEvent(control::EventNow("undrop"));
+  spec.policy->NoteUse(spec.policy->events.back().time_ms);
+  // To its server, that is a backtrack.
+  if (dropped.policy.snapshot->kind == compute::SnapshotKind::kNamed) ++spec.policy->rewinds;
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
   return engine->Clone(spec).status();
 }
 
+// Makes its snapshots, clones and DynamoDB backups those of `name`.
 absl::Status RenameOwner(const Launcher& launcher, compute::VolumeId owner,
                          const std::string& name) {
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
@@ -79,6 +83,15 @@ absl::Status RenameOwner(const Launcher& launcher, compute::VolumeId owner,
         [&name](VolumePolicy& policy) { policy.snapshot->volume = name; });
     if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
   }
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  for (const VolumeEntry& clone : volumes) {
+    if (clone.policy.parent_id != owner) continue;
+    RETURN_IF_ERROR(RelistTableBackup(launcher, clone.name, name));
+    if (clone.policy.parent == name) continue;
+    const absl::Status renamed = control::ChangeVolumePolicy(
+        launcher.cluster(), clone, [&name](VolumePolicy& policy) { policy.parent = name; });
+    if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
+  }
   return absl::OkStatus();
 }
 
@@ -88,22 +101,43 @@ servers::ServerRequest RequestOf(const ServerSpec& saved, const std::string& vol
   return request;
 }
 
-}  // namespace
-
-absl::StatusOr<std::string> WhyNotKept(const Launcher& launcher, const VolumeEntry& volume) {
-  if (volume.policy.is_branch()) return "it is a clone";
-  if (volume.policy.snapshot) return "it is a snapshot";
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  const compute::ClusterCondition condition = engine->Condition();
-  if (condition.level == 0) return absl::UnavailableError("no node responds");
-  if (condition.level < proto::kSnapshotLevel) return "the cluster's upgrade is not finished";
-  if (condition.is_disk_scarce) return "disk space is scarce";
-  const auto status = InspectVolume(*engine, volume.name);
+// Empty if it has some.
+absl::StatusOr<std::string> WhyNoCommits(compute::Cluster& engine, const std::string& name) {
+  const auto status = InspectVolume(engine, name);
   const bool is_incomplete = status.status().GetPayload(quorum::kVolumeRolePayload).has_value();
   if (is_incomplete || (status.ok() && !status->manifest.replication.is_primary()))
     return "it is no primary";
   RETURN_IF_ERROR(status.status());
   return status->vdl.IsNone() && status->unconfirmed_to.IsNone() ? "it is empty" : "";
+}
+
+// What the shards of a dropped group share, or else the volume's id.
+absl::StatusOr<uint64_t> GroupOrVolumeId(const SnapshotInfo& last) {
+  if (last.group.empty()) return last.volume_id.value();
+  ASSIGN_OR_RETURN(const ServerSpec server, control::DecodeServerSpec(last.volume, last.server));
+  return server.shard.group_id;
+}
+
+}  // namespace
+
+absl::StatusOr<DropOutcome> ForeseeDrop(const Launcher& launcher, const VolumeEntry& volume) {
+  if (volume.policy.snapshot) return DropOutcome{.why_not_kept = "it is a snapshot"};
+  ASSIGN_OR_RETURN(const auto own, control::SnapshotsOf(launcher.cluster(), volume.id()));
+  servers::DropFacts facts{
+      .is_branch = volume.policy.is_branch(),
+      .has_moved = volume.policy.moved_to != TimelineId(),
+      .has_named_snapshot =
+          std::ranges::count(own, compute::SnapshotKind::kNamed, &SnapshotInfo::kind) > 0};
+  if (facts.is_disposable()) return DropOutcome{FateOf(facts), "it is a clone"};
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  const compute::ClusterCondition condition = engine->Condition();
+  if (condition.level == 0) return absl::UnavailableError("no node responds");
+  if (condition.level < proto::kSnapshotLevel)
+    return DropOutcome{.why_not_kept = "the cluster's upgrade is not finished"};
+  ASSIGN_OR_RETURN(const std::string why, WhyNoCommits(*engine, volume.name));
+  facts.has_commits = why.empty();
+  facts.is_disk_scarce = condition.is_disk_scarce;
+  return DropOutcome{FateOf(facts), why};
 }
 
 absl::StatusOr<SnapshotInfo> KeepForUndrop(Launcher& launcher, const VolumeEntry& volume, Lsn vdl,
@@ -136,7 +170,7 @@ absl::StatusOr<SnapshotInfo> KeepForUndrop(Launcher& launcher, const VolumeEntry
   ASSIGN_OR_RETURN(const auto earlier, FindDropped(launcher, volume.name));
   for (const VolumeEntry& entry : earlier) {
     const SnapshotInfo& other = *entry.policy.snapshot;
-    if (other.volume_id == kept.volume_id && other.name != kept.name)
+    if (other.kind == kKind && other.volume_id == kept.volume_id && other.name != kept.name)
       RETURN_IF_ERROR(control::DropSnapshot(launcher.cluster(), other));
   }
   RETURN_IF_ERROR(ForgetPurgedServers(launcher));
@@ -144,21 +178,41 @@ absl::StatusOr<SnapshotInfo> KeepForUndrop(Launcher& launcher, const VolumeEntry
 }
 
 absl::StatusOr<std::vector<VolumeEntry>> FindDropped(const Launcher& launcher,
-                                                     const std::string& name) {
+                                                     const std::string& name,
+                                                     const std::string& id) {
   ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  ASSIGN_OR_RETURN(std::vector<VolumeEntry> found, engine->ListSnapshots());
-  std::erase_if(found, [&name](const VolumeEntry& entry) {
-    const SnapshotInfo& last = *entry.policy.snapshot;
-    return last.kind != compute::SnapshotKind::kDropped ||
-           (last.volume != name && last.group != name);
-  });
-  std::ranges::stable_sort(found, std::greater(),
-                           [](const VolumeEntry& entry) { return entry.policy.snapshot->time_ms; });
+  ASSIGN_OR_RETURN(const auto entries, engine->ListSnapshots());
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  std::vector<SnapshotInfo> all;
+  all.reserve(entries.size());
+  for (const VolumeEntry& entry : entries) all.push_back(*entry.policy.snapshot);
+  std::set<compute::VolumeId> existing;
+  for (const VolumeEntry& volume : volumes) existing.insert(volume.id());
+  std::vector<SnapshotInfo> states = control::LastStates(all, existing);
+  std::erase_if(states, [&](const auto& one) { return one.volume != name && one.group != name; });
+  const auto chosen = std::ranges::find_if(
+      states, [&id](const auto& one) { return control::IdText(one.volume_id) == id; });
+  std::vector<VolumeEntry> found;
+  if (!id.empty() && chosen == states.end()) return found;
+  for (const SnapshotInfo& last : states) {
+    if (id.empty() || GroupOrVolumeId(last) == GroupOrVolumeId(*chosen))
+      found.push_back(entries.at(std::ranges::find(all, last) - all.begin()));
+  }
   return found;
 }
 
-absl::Status Purge(Launcher& launcher, compute::VolumeId id) {
-  RETURN_IF_ERROR(control::DropAllSnapshots(launcher.cluster(), id));
+// The last state goes last, so that a repeated command still finds the volume.
+absl::Status Purge(Launcher& launcher, compute::VolumeId id, NamedSnapshots named) {
+  ASSIGN_OR_RETURN(const auto own, control::SnapshotsOf(launcher.cluster(), id));
+  for (const SnapshotInfo& snapshot : own) {
+    if (snapshot.kind != compute::SnapshotKind::kNamed || named == NamedSnapshots::kGo)
+      RETURN_IF_ERROR(control::DropSnapshot(launcher.cluster(), snapshot));
+  }
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  ASSIGN_OR_RETURN(const auto rest, engine->ListSnapshots());
+  for (const VolumeEntry& entry : rest) {
+    if (entry.policy.snapshot->volume_id == id) RETURN_IF_ERROR(FinishUndrop(launcher, entry));
+  }
   return ForgetPurgedServers(launcher);
 }
 
@@ -199,6 +253,7 @@ absl::StatusOr<std::optional<servers::ServerRequest>> Undrop(Launcher& launcher,
 }
 
 absl::Status FinishUndrop(Launcher& launcher, const VolumeEntry& dropped) {
+  if (dropped.policy.snapshot->kind != compute::SnapshotKind::kDropped) return absl::OkStatus();
   RETURN_IF_ERROR(control::DropSnapshot(launcher.cluster(), *dropped.policy.snapshot));
   return ForgetPurgedServers(launcher);
 }

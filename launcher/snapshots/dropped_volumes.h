@@ -12,14 +12,19 @@
 #include "compute/engine.h"
 #include "launcher/launcher.h"
 #include "servers/commands/server_request.h"
+#include "servers/core/drop_fate.h"
 
 namespace hexad::launcher {
 
 inline constexpr int64_t kDroppedLifetimeMs = int64_t{24} * 3'600'000;
 
-// Why a drop of this volume cannot be undone; empty if it can.
-absl::StatusOr<std::string> WhyNotKept(const Launcher& launcher,
-                                       const compute::VolumeEntry& volume);
+struct DropOutcome {
+  servers::DropFate fate = servers::DropFate::kDeleted;
+  std::string why_not_kept = {};
+};
+// Of a drop without --purge.
+absl::StatusOr<DropOutcome> ForeseeDrop(const Launcher& launcher,
+                                        const compute::VolumeEntry& volume);
 
 // Call it before the drop, when the volume has no writer but the caller. `vdl` is its VDL, if known.
 // All shards of a group get the same `time_ms`.
@@ -27,11 +32,14 @@ absl::StatusOr<compute::SnapshotInfo> KeepForUndrop(Launcher& launcher,
                                                     const compute::VolumeEntry& volume, Lsn vdl,
                                                     int64_t time_ms);
 
-// The dropped volumes with this name, or the shards of that group, newest first.
+// The dropped or lost volumes with this name, or the shards of that group, newest first: the registers of
+// their control::LastStates. With `id`, only that volume or its group.
 absl::StatusOr<std::vector<compute::VolumeEntry>> FindDropped(const Launcher& launcher,
-                                                              const std::string& name);
-// Deletes all snapshots of a volume that no longer exists.
-absl::Status Purge(Launcher& launcher, compute::VolumeId id);
+                                                              const std::string& name,
+                                                              const std::string& id = "");
+// Deletes the snapshots of a volume that no longer exists.
+enum class NamedSnapshots : uint8_t { kStay, kGo };
+absl::Status Purge(Launcher& launcher, compute::VolumeId id, NamedSnapshots named);
 
 // `dropped` is one of FindDropped. `name` is the volume's new name, or its group's. Returns the request that
 // starts its server, if it had one. It can be repeated until FinishUndrop. REQUIRES: LockBranch.

@@ -3,7 +3,7 @@ import contextlib
 from typing import Any
 
 from clients import RawClient, table
-from harness import main
+from harness import REFUSED, main
 from harness.case import ClusterTest
 
 
@@ -31,6 +31,21 @@ class ReusedNameTest(ClusterTest):
         self.hexad("clone", backup, "found")
         self.assertEqual(self.call("found", "Scan", TableName="users")["Items"], [item])
         self.hexad("volume", "drop", backup)
+
+    def test_an_undrop_lists_the_backups_again(self) -> None:
+        self.start()
+        self.call("shop", "CreateTable", **table("users", id="S"))
+        self.call("shop", "CreateBackup", TableName="users", BackupName="nightly")
+        self.hexad("volume", "create", "rows", "--page-size", "8KiB")
+        self.sql("CREATE TABLE t (n int)", "rows")
+        self.assertIn("holds DynamoDB tables", self.hexad("clone", "rows", "shop", "--replace", code=REFUSED))
+        for dropped, name in ("shop", "shop"), ("shop", "earlier"):
+            self.hexad("volume", "drop", dropped, "--force")
+            self.hexad("volume", "undrop", dropped, "--as", name)
+            backup, = self.call(name, "ListBackups")["BackupSummaries"]
+            self.assertEqual(backup["BackupName"], "nightly")
+        self.call("earlier", "RestoreTableFromBackup", TargetTableName="again", BackupArn=backup["BackupArn"])
+        self.assertEqual(self.call("shop", "ListBackups")["BackupSummaries"], [])
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 
-from harness import LONG, attempt, main, run
+from harness import LONG, REFUSED, attempt, main, run
 from harness.metrics import scrape
 from harness.servers import SupervisedTest
 
@@ -95,7 +95,8 @@ class Files(SmallDiskTest):
         self.fill_to("disk full", RESERVE // 8)
         for volume in ("main", "v"):
             self.hexad("volume", "retain", volume, "--retention", "2s")
-        self.hexad("volume", "drop", "v", "--force")
+        self.assertIn("--purge", self.hexad("volume", "drop", "v", "--force", code=REFUSED))
+        self.hexad("volume", "drop", "v", "--force", "--purge")
         self.wait_for("the volume's space", lambda: shutil.disk_usage(self.disk).free > RESERVE // 8 + NODES * MIB)
 
 

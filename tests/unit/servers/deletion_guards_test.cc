@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "servers/core/branch_expiry.h"
+#include "servers/core/drop_fate.h"
 
 namespace hexad::servers {
 namespace {
@@ -73,6 +74,22 @@ TEST(DeletionGuards, AServerIsOverruledOnlyIfNothingElseKeepsItsBranch) {
        {BranchExpiry::Facts{.has_client = true}, BranchExpiry::Facts{.has_job = true},
         BranchExpiry::Facts{.has_child = true}}) {
     EXPECT_FALSE(BranchExpiry::OverrulesServer(expires, facts, kPeriod));
+  }
+}
+
+TEST(DropFate, OnlyAPlainBranchLosesItsCommitsWithoutPurge) {
+  for (const bool is_scarce : {false, true}) {
+    const DropFate kept = is_scarce ? DropFate::kNeedsPurge : DropFate::kKept;
+    const auto fate = [is_scarce](DropFacts facts) {
+      facts.has_commits = true;
+      facts.is_disk_scarce = is_scarce;
+      return FateOf(facts);
+    };
+    EXPECT_EQ(fate({}), kept);
+    EXPECT_EQ(fate({.is_branch = true}), DropFate::kDeleted);
+    EXPECT_EQ(fate({.is_branch = true, .has_moved = true}), kept);
+    EXPECT_EQ(fate({.is_branch = true, .has_named_snapshot = true}), kept);
+    EXPECT_EQ(FateOf({.is_disk_scarce = is_scarce}), DropFate::kDeleted);
   }
 }
 
