@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/history_times.h"
 #include "cli/history_tree.h"
+#include "control/status/ancestry.h"
 #include "control/volume_view.h"
 
 namespace hexad::console {
@@ -30,7 +31,8 @@ struct Origin {
 Json EpochJson(const control::VolumePicture& volume, const EpochNode& node, const Origin& origin) {
   Json from = nullptr;
   if (const EpochNode* parent = origin.parent; parent != nullptr) {
-    from = {{"volume", parent->timeline == volume.timeline ? volume.name : volume.parent},
+    const std::string source = volume.parent.substr(0, volume.parent.find('@'));  // of a snapshot
+    from = {{"volume", parent->timeline == volume.timeline ? volume.name : source},
             {"epoch", parent->epoch},
             {"t", MillisOf(node.forked_at_us)},
             {"lsn", node.forked_at}};
@@ -80,7 +82,9 @@ std::vector<const control::VolumePicture*> FamilyOf(const control::ClusterStatus
   if (first != cluster.volumes.end()) family.push_back(&*first);
   for (size_t i = 0; i < family.size(); ++i) {
     for (const control::VolumePicture& clone : cluster.volumes) {
-      if (clone.parent_timeline == family[i]->timeline) family.push_back(&clone);
+      // After resets, two volumes can each be the other's clone.
+      if (IsCloneOf(clone, *family[i]) && std::ranges::count(family, &clone) == 0)
+        family.push_back(&clone);
     }
   }
   return family;

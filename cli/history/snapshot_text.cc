@@ -12,6 +12,7 @@
 #include "cli/table.h"
 #include "cli/target.h"
 #include "control/snapshots.h"
+#include "control/status/space_holders.h"
 #include "process/status_macros.h"
 
 namespace hexad::cli {
@@ -40,6 +41,16 @@ std::vector<SnapshotInfo> Drops(const control::ClusterStatus& cluster) {
     if (seen.emplace(last.volume, last.time_ms).second) drops.push_back(std::move(last));
   }
   return drops;
+}
+
+std::set<std::string> NamedSnapshotsOf(compute::VolumeId owner,
+                                       const control::ClusterStatus& cluster) {
+  std::set<std::string> names;
+  for (const auto& [timeline, snapshot] : cluster.snapshots) {
+    if (snapshot.volume_id == owner && snapshot.kind == compute::SnapshotKind::kNamed)
+      names.insert(snapshot.name);
+  }
+  return names;
 }
 
 }  // namespace
@@ -96,9 +107,13 @@ nlohmann::ordered_json EventsJson(const compute::VolumePolicy& policy) {
 nlohmann::ordered_json DroppedVolumesJson(const control::ClusterStatus& cluster) {
   nlohmann::ordered_json all = nlohmann::ordered_json::array();
   for (const SnapshotInfo& last : Drops(cluster)) {
+    const std::set<std::string> named = NamedSnapshotsOf(last.volume_id, cluster);
     all.push_back({{"name", last.volume},
+                   {"id", control::IdText(last.volume_id)},
                    {"time", TimeText(last.time_ms * 1'000)},
-                   {"expires", TimeText(last.expires_ms * 1'000)}});
+                   {"named_snapshots", named},
+                   {"expires", nullptr}});
+    if (named.empty()) all.back()["expires"] = TimeText(last.expires_ms * 1'000);
   }
   return all;
 }
@@ -123,10 +138,20 @@ void PrintEvents(const compute::VolumePolicy& policy, std::ostream& out) {
 }
 
 void PrintDroppedVolumes(const control::ClusterStatus& cluster, std::ostream& out) {
-  for (const SnapshotInfo& last : Drops(cluster)) {
-    out << "Dropped " << AgeOf(last.time_ms) << " ago, and kept for another "
-        << TimeLeftUntil(last.expires_ms) << ":  "
-        << process::Command({"volume", "undrop", last.volume}) << "\n";
+  const std::vector<SnapshotInfo> drops = Drops(cluster);
+  for (const SnapshotInfo& last : drops) {
+    std::vector<std::string> undrop = {"volume", "undrop", last.volume};
+    const bool is_ambiguous =
+        std::ranges::count(drops, last.volume, &SnapshotInfo::volume) > 1 ||
+        std::ranges::count(cluster.volumes, last.volume, &control::VolumePicture::name) > 0;
+    if (is_ambiguous) undrop.insert(undrop.end(), {"--id", control::IdText(last.volume_id)});
+    const std::set<std::string> named = NamedSnapshotsOf(last.volume_id, cluster);
+    out << (last.kind == compute::SnapshotKind::kDropped
+                ? "Dropped " + AgeOf(last.time_ms) + " ago, and kept for "
+                : "Gone, except for ")
+        << (named.empty() ? "another " + TimeLeftUntil(last.expires_ms)
+                          : "its named snapshots" + control::HolderList(named))
+        << ":  " << process::Command(undrop) << "\n";
   }
 }
 

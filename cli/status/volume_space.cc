@@ -1,5 +1,6 @@
 #include "cli/status/volume_space.h"
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/table.h"
+#include "control/status/ancestry.h"
 #include "control/status/space_holders.h"
 
 namespace hexad::cli {
@@ -31,6 +33,16 @@ std::vector<Cell> UsageRow(const control::VolumePicture& volume, const control::
           usage.dropped ? std::string("-") : freed};
 }
 
+void AddUsage(const control::SpaceUsage& more, control::SpaceUsage& sum) {
+  using Usage = control::SpaceUsage;
+  for (const auto bytes :
+       {&Usage::live_bytes, &Usage::history_bytes, &Usage::clone_bytes, &Usage::held_bytes,
+        &Usage::log_bytes, &Usage::garbage_bytes, &Usage::total_bytes})
+    sum.*bytes += more.*bytes;
+  sum.swept &= more.swept;
+  sum.clones.insert(more.clones.begin(), more.clones.end());
+}
+
 }  // namespace
 
 void PrintSpaceUsage(const control::ClusterStatus& cluster, bool colour, std::ostream& out) {
@@ -44,9 +56,14 @@ void PrintSpaceUsage(const control::ClusterStatus& cluster, bool colour, std::os
     const auto usage = cluster.usage.find(volume.timeline);
     if (usage != cluster.usage.end()) table.AddRow(UsageRow(volume, usage->second, cluster));
   }
+  std::map<std::string, control::SpaceUsage> former;
   for (const auto& [timeline, usage] : cluster.usage) {
-    if (usage.dropped) table.AddRow(UsageRow({.name = "(dropped)"}, usage, cluster));
+    if (!usage.dropped) continue;
+    const std::string owner = control::FormerOwnerOf(timeline, cluster);
+    const auto [sum, is_new] = former.emplace(owner.empty() ? "(dropped)" : owner, usage);
+    if (!is_new) AddUsage(usage, sum->second);
   }
+  for (const auto& [owner, usage] : former) table.AddRow(UsageRow({.name = owner}, usage, cluster));
   if (table.empty()) return;
   out << "Disk space per copy, split as of the last sweep:\n";
   table.Print(out, colour);

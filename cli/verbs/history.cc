@@ -17,6 +17,7 @@
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_retain.h"
 #include "control/snapshots.h"
+#include "control/status/ancestry.h"
 #include "control/status/picture.h"
 #include "control/volume_policy.h"
 #include "control/volume_view.h"
@@ -75,11 +76,16 @@ nlohmann::ordered_json EpochsJson(const EpochNode& root, const control::ClusterS
 nlohmann::ordered_json ClonesJson(control::VolumeView& view,
                                   const control::ClusterStatus& cluster) {
   nlohmann::ordered_json clones = nlohmann::ordered_json::array();
+  const auto own =
+      std::ranges::find(cluster.volumes, view.state().name(), &control::VolumePicture::name);
   for (const control::VolumePicture& volume : cluster.volumes) {
-    if (volume.parent_timeline != view.state().timeline()) continue;
-    clones.push_back({{"name", volume.name},
-                      {"forked_at", volume.forked_at},
-                      {"forked_at_time", TimeJson(TimeAt(view, volume.forked_at))}});
+    if (own == cluster.volumes.end() || !IsCloneOf(volume, *own)) continue;
+    // LSNs repeat across timelines.
+    const bool is_datable = volume.parent_timeline == view.state().timeline();
+    clones.push_back(
+        {{"name", volume.name},
+         {"forked_at", volume.forked_at},
+         {"forked_at_time", TimeJson(is_datable ? TimeAt(view, volume.forked_at) : 0)}});
   }
   return clones;
 }
@@ -132,6 +138,15 @@ void PrintJson(const Session& session, launcher::Launcher& launcher, control::Vo
                  {"epochs", EpochsJson(dated.root, cluster)}});
 }
 
+// Each move numbers the epochs from 0 again, and only snapshots lead to the earlier ones.
+EpochNode OwnEpochs(const EpochNode& root, uint64_t timeline) {
+  const EpochNode* first = nullptr;
+  ForEach(root, [&](const EpochNode& node) {
+    if (first == nullptr && node.timeline == timeline) first = &node;
+  });
+  return first != nullptr ? *first : root;
+}
+
 absl::Status WriteSvg(const std::string& file, const EpochNode& root, const std::string& volume) {
   std::ofstream out(file);
   out << DrawSvg(root, absl::StrCat("Volume ", volume));
@@ -148,11 +163,12 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   auto view = control::VolumeView::Of(launcher->cluster(), volume);
   if (!view.ok()) return view.status();
   const v1::VolumeState& state = view->state();
-  const DatedHistory dated = DateHistory(*view);
+  ASSIGN_OR_RETURN(const auto entry, control::FindVolume(launcher->cluster(), volume));
+  DatedHistory dated = DateHistory(*view);
+  if (entry.policy.moved_to == entry.timeline) dated.root = OwnEpochs(dated.root, state.timeline());
   if (!svg.empty()) {
     if (absl::Status status = WriteSvg(svg, dated.root, volume); !status.ok()) return status;
   }
-  ASSIGN_OR_RETURN(const auto entry, control::FindVolume(launcher->cluster(), volume));
   ASSIGN_OR_RETURN(const auto snapshots, control::SnapshotsOf(launcher->cluster(), entry.id()));
   if (session.json) {
     PrintJson(session, *launcher, *view, dated);

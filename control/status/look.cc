@@ -10,6 +10,7 @@
 #include "control/admin_client.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
+#include "control/status/ancestry.h"
 #include "control/status/node_answers.h"
 #include "control/status/repair_picture.h"
 #include "control/status/slow_nodes.h"
@@ -366,43 +367,6 @@ void AddComputes(const Cluster& cluster, process::Millis patience, ClusterStatus
                    "?target_session_attrs=read-write&connect_timeout=2");
 }
 
-void AssignSnapshots(ClusterStatus& picture) {
-  std::map<compute::VolumeId, std::vector<compute::SnapshotInfo>> by_owner;
-  for (const auto& [timeline, snapshot] : picture.snapshots) {
-    const bool is_dropped = snapshot.kind == compute::SnapshotKind::kDropped;
-    (is_dropped ? picture.dropped : by_owner[snapshot.volume_id]).push_back(snapshot);
-  }
-  for (VolumePicture& volume : picture.volumes) {
-    const compute::VolumeId id = volume.policy.id != compute::VolumeId()
-                                     ? volume.policy.id
-                                     : compute::VolumeId(volume.timeline);
-    volume.snapshots = std::move(by_owner[id]);
-    std::ranges::sort(volume.snapshots, {}, &compute::SnapshotInfo::time_ms);
-    // Its drop was interrupted.
-    std::erase_if(picture.dropped, [id](const auto& last) { return last.volume_id == id; });
-  }
-  std::ranges::sort(picture.dropped, {}, &compute::SnapshotInfo::time_ms);
-}
-
-void NameParents(ClusterStatus& picture) {
-  for (VolumePicture& volume : picture.volumes) {
-    const bool has_moved = volume.policy.moved_to == TimelineId(volume.timeline);
-    if (has_moved && !volume.policy.is_branch()) volume.parent_timeline = 0;
-    if (volume.parent_timeline == 0) continue;
-    const auto snapshot = picture.snapshots.find(volume.parent_timeline);
-    if (has_moved || snapshot != picture.snapshots.end()) {
-      volume.parent = volume.policy.parent + (has_moved ? "" : "@" + snapshot->second.name);
-      continue;
-    }
-    const auto parent =
-        std::ranges::find(picture.volumes, volume.parent_timeline, &VolumePicture::timeline);
-    volume.parent =
-        parent != picture.volumes.end()
-            ? parent->name
-            : absl::StrCat("a dropped volume (timeline ", absl::Hex(volume.parent_timeline), ")");
-  }
-}
-
 }  // namespace
 
 ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& options) {
@@ -436,8 +400,7 @@ ClusterStatus CollectStatus(const Cluster& cluster, const CollectOptions& option
       picture.volumes.push_back(VolumeFromSegments(name, value, {spec, said, repairs}, picture));
     }
   }
-  AssignSnapshots(picture);
-  NameParents(picture);
+  AddAncestry(picture);
   AddSpaceUsage(said, picture);
   std::vector<NodeTimes> times(said.size());
   picture.callers = MergeCallers(said, spec.id);

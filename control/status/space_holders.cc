@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/status/ancestry.h"
 #include "process/messages/explain.h"
 
 namespace hexad::control {
@@ -80,12 +81,13 @@ std::set<std::string> ClonesOf(const SpaceUsage& usage, const ClusterStatus& clu
 }
 
 std::optional<SpaceHolder> LargestSpaceHolder(const ClusterStatus& cluster) {
-  const VolumePicture dropped{.name = "a dropped volume"};
   std::optional<SpaceHolder> largest;
   for (const auto& [timeline, usage] : cluster.usage) {
     const auto volume = std::ranges::find(cluster.volumes, timeline, &VolumePicture::timeline);
     const bool is_named = volume != cluster.volumes.end();
     if (!is_named && !usage.dropped) continue;
+    VolumePicture dropped{.name = is_named ? "" : FormerOwnerOf(timeline, cluster)};
+    if (dropped.name.empty()) dropped.name = "a dropped volume";
     for (SpaceHolder& holder : HoldersOf(is_named ? *volume : dropped, usage, cluster)) {
       if (holder.bytes > (largest.has_value() ? largest->bytes : 0)) largest = std::move(holder);
     }

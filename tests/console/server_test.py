@@ -106,6 +106,15 @@ class Server(unittest.TestCase):
             found = self.cluster.json("sql", "forked", "-c", "select who from visits")["results"][0]
             self.assertEqual([visit["who"] for visit in found], names)
 
+    def test_a_clone_of_a_snapshot_hangs_from_the_snapshots_volume(self):
+        self.cluster.run("volume", "create", "marked")
+        self.cluster.run("sql", "marked", "-c", "create table visits(who text)")
+        self.cluster.run("snapshot", "marked", "first")
+        self.cluster.run("clone", "marked", "of-first", "--at", "first")
+        told = first(self.console("marked"), "history", lambda data: data["complete"])
+        self.assertEqual([(row["volume"], row["from"]["volume"]) for row in told["epochs"] if row["how"] == "clone"],
+                         [("of-first", "marked")])
+
     def test_an_expired_branch_leaves_the_page(self):
         self.cluster.run("volume", "create", "brief")
         self.cluster.run("sql", "brief", "-c", "create table visits(who text)")

@@ -164,6 +164,54 @@ class Local(SnapshotCases, SupervisedTest):
         self.hexad("volume", "undrop", "earlier", code=FAILED)
         self.assertEqual(self.status()["orphans"], [])
 
+    def test_clones_and_earlier_volumes_of_a_name_come_back(self):
+        self.start()
+        self.sql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)")
+        for value in 2, 3, 4:
+            self.hexad("clone", "main", "dev")
+            self.sql(f"UPDATE t SET n = {value}", "dev")
+            self.hexad("snapshot", "dev", f"has-{value}")
+            self.assertTrue(self.json("volume", "drop", "dev", "--force")["kept"])
+        oldest, middle, newest = self.json("volume", "list")["dropped_volumes"]
+        self.assertEqual((oldest["named_snapshots"], oldest["expires"]), (["has-2"], None))
+        self.assertIn(f"undrop dev --id {middle['id']}", self.hexad("volume", "list"))
+        self.hexad("volume", "undrop", "dev", "--id", "7", code=FAILED)
+        self.hexad("volume", "undrop", "dev", "--id", oldest["id"])
+        self.hexad("volume", "undrop", "dev", "--id", newest["id"], code=REFUSED)
+        self.hexad("volume", "drop", "dev", "--id", middle["id"], code=USAGE)
+        self.hexad("volume", "drop", "dev", "--id", middle["id"], "--purge")
+        self.assertEqual(self.json("volume", "list")["dropped_volumes"], [newest])
+        self.assertEqual((self.column("SELECT n FROM t", "dev"), self.cluster.volume("dev")["clone_of"]), ([2], "main"))
+
+    def test_named_snapshots_outlast_their_volume(self):
+        self.start()
+        for volume in "files", "empty":
+            self.hexad("volume", "create", volume)
+        self.hexad("run", "files", "--", "sh", "-c", "echo old >note")
+        self.hexad("snapshot", "files", "old")
+        # An empty volume is not kept. So only its snapshot remains, as if `recover` had given it up.
+        self.hexad("clone", "empty", "files", "--replace")
+        self.assertFalse(self.json("volume", "drop", "files", "--force")["kept"])
+        self.assertRegex(self.hexad("volume", "list"), r"Gone, except for its named snapshots \(old\).*undrop files")
+        self.assertIn("its snapshot old", self.hexad("volume", "undrop", "files"))
+        self.assertIn("old", self.hexad("run", "files", "--", "cat", "note"))
+        self.assertEqual([one["name"] for one in self.snapshots("files", "named")], ["old"])
+
+    def test_a_replaced_volume_keeps_its_kind_its_clones_and_its_space(self):
+        self.start()
+        self.sql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)")
+        self.hexad("volume", "create", "files")
+        self.hexad("run", "files", "--", "touch", "note")
+        self.assertIn("files holds files", self.hexad("clone", "files", "main", "--replace", code=REFUSED))
+        self.hexad("clone", "main", "fixed")
+        for _ in range(2):
+            self.hexad("clone", "fixed", "main", "--replace")
+        self.assertEqual(self.cluster.volume("fixed")["clone_of"], "main")
+        self.assertIn("main (earlier)", self.hexad("volume", "list"))
+        history = self.json("history", "main")
+        self.assertEqual([one["name"] for one in history["clones"]], ["fixed"])
+        self.assertEqual([one["epoch"] for one in history["epochs"]], list(range(len(history["epochs"]))))
+
     def test_bisect_survives_its_check_and_cleans_up_after_kill_9(self):
         self.start()
         self.sql("CREATE TABLE t (n int)")

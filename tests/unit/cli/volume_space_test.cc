@@ -8,6 +8,8 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/history/snapshot_text.h"
+#include "control/status/ancestry.h"
 #include "control/status/space_holders.h"
 #include "control/status/space_usage.h"
 
@@ -120,6 +122,42 @@ TEST_F(VolumeSpaceTest, ADroppedParentIsListedWithTheClonesThatKeepIt) {
   parent.mutable_usage()->set_clone_bytes(300);
   AddCopy(2, 1, 40).add_ancestors(1);
   EXPECT_THAT(Printed(), testing::HasSubstr("(dropped) 500 B 0 B 0 B 300 B (child) 0 B 0 B 0 B -"));
+}
+
+TEST_F(VolumeSpaceTest, AVolumeThatMovedKeepsItsEarlierTimelinesAndItsClones) {
+  const compute::VolumeId id(1);
+  Name(3, "shop");
+  Name(4, "dev");
+  cluster_.volumes[0].policy = {.id = id, .moved_from = TimelineId(2), .moved_to = TimelineId(3)};
+  cluster_.volumes[1].policy = {.parent = "shop", .parent_id = id};
+  cluster_.volumes[1].parent_timeline = 1;
+  AddCopy(1, 1, 500).set_dropped(true);
+  AddCopy(2, 1, 70).set_dropped(true);
+  AddCopy(3, 1, 40).add_ancestors(1);
+  control::AddAncestry(cluster_);
+  EXPECT_EQ(cluster_.volumes[1].parent, "shop");
+  const std::string table = Printed();
+  EXPECT_THAT(table, testing::HasSubstr("shop (earlier) 570 B"));
+  EXPECT_THAT(table, testing::Not(testing::HasSubstr("(dropped)")));
+}
+
+TEST_F(VolumeSpaceTest, ALostVolumeIsListedWithItsNamedSnapshots) {
+  Name(5, "shop");  // another volume
+  for (const auto& [timeline, name] : {std::pair(2, "old"), std::pair(3, "new")}) {
+    cluster_.snapshots[timeline] = {.name = name,
+                                    .volume_id = compute::VolumeId(1),
+                                    .volume = "shop",
+                                    .time_ms = timeline,
+                                    .timeline = TimelineId(1)};
+  }
+  AddCopy(1, 1, 500).set_dropped(true);
+  control::AddAncestry(cluster_);
+  ASSERT_EQ(cluster_.dropped.size(), 1U);
+  EXPECT_EQ(cluster_.dropped[0].name, "new");
+  EXPECT_THAT(Printed(), testing::HasSubstr("shop (dropped) 500 B"));
+  std::ostringstream out;
+  PrintDroppedVolumes(cluster_, out);
+  EXPECT_THAT(out.str(), testing::ContainsRegex("new, old.*undrop shop --id 0000000000000001"));
 }
 
 }  // namespace
