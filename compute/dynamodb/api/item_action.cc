@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "compute/dynamodb/api/names.h"
-#include "compute/dynamodb/expressions/legacy.h"
 #include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/value_json.h"
@@ -21,7 +20,6 @@ absl::StatusOr<ItemAction> ItemAction::Parse(Kind kind, Json request) {
   const ClauseSet of_write = kind == Kind::kUpdate ? ClauseSet::kUpdate : ClauseSet::kWrite;
   ASSIGN_OR_RETURN(action.clauses,
                    ParseClauses(request, kind == Kind::kGet ? ClauseSet::kGet : of_write));
-  action.creates = !OnlyDeletesAttributes(request);
   action.returns_item_on_failure =
       request["ReturnValuesOnConditionCheckFailure"].text() == "ALL_OLD";
   return action;
@@ -102,14 +100,16 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
   }
   if (action->kind == Kind::kPut) change.after = action->item;
   if (action->kind == Kind::kCheck) change.after = change.before;
-  if (action->kind == Kind::kUpdate && (exists || action->creates)) {
+  const bool is_void = !exists && action->clauses.update.OnlyRemoves();
+  if (action->kind == Kind::kUpdate && !is_void) {
     ASSIGN_OR_RETURN(change.after,
                      action->clauses.update.Apply(exists ? change.before : action->item, written));
   }
   RETURN_IF_ERROR(CheckIndexKeys(*table, change));
   ASSIGN_OR_RETURN(const WriteUnits units, ApplyChange(store, *table, change));
-  // Also a write that changes nothing here must win over an earlier one in another region.
-  if (table->pairing.exists() && action->kind != Kind::kCheck)
+  // Also a write that changes nothing here must win over an earlier one in another region. A removal
+  // from an absent item must not: it would delete one that has not arrived yet.
+  if (table->pairing.exists() && action->kind != Kind::kCheck && !is_void)
     RETURN_IF_ERROR(
         ChangeFeed(store, *table)
             .Record(key, Exists(change.after) ? Item() : KeyOf(table->key, action->item)));

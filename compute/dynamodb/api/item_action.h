@@ -19,8 +19,7 @@ struct ItemAction {
   std::string table = {};
   Item item = {};  // only its key, except for kPut
   Clauses clauses = {};
-  bool creates = true;   // an update, if there is no item
-  bool replaces = true;  // a put, if there is one
+  bool replaces = true;  // a put, if there is an item
   bool returns_item_on_failure = false;
 
   static absl::StatusOr<ItemAction> Parse(Kind kind, Json request);

@@ -64,6 +64,9 @@ absl::Status TableChange::ParseSettings(Json request) {
   RETURN_IF_ERROR(RefuseEncryption(request["SSESpecification"]));
   if (request["ReplicaUpdates"])
     return Invalid("Hexad does not support ReplicaUpdates; use hexad dynamodb replicate");
+  if (request["MultiRegionConsistency"].text("EVENTUAL") != "EVENTUAL" ||
+      request["GlobalTableWitnessUpdates"])
+    return Invalid("Hexad's global tables are eventually consistent; use hexad dynamodb replicate");
   if (request["ResourcePolicy"])
     return Invalid("Hexad does not support ResourcePolicy; leave it out");
   for (const Json definition : request["AttributeDefinitions"].elements()) {

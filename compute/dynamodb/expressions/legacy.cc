@@ -119,11 +119,4 @@ absl::StatusOr<std::vector<Path>> TranslateAttributesToGet(Json request) {
   return paths;
 }
 
-bool OnlyDeletesAttributes(Json request) {
-  const auto actions = request["AttributeUpdates"].members();
-  return !actions.empty() && std::ranges::all_of(actions, [](const auto& action) {
-    return action.second["Action"].text() == "DELETE";
-  });
-}
-
 }  // namespace hexad::dynamodb

@@ -14,7 +14,5 @@ namespace hexad::dynamodb {
 absl::StatusOr<Expression> TranslateConditions(Json request, std::string_view parameter);
 absl::StatusOr<Update> TranslateAttributeUpdates(Json request);
 absl::StatusOr<std::vector<Path>> TranslateAttributesToGet(Json request);
-// Whether AttributeUpdates only deletes. It then creates no item.
-bool OnlyDeletesAttributes(Json request);
 
 }  // namespace hexad::dynamodb

@@ -124,6 +124,12 @@ absl::StatusOr<Update> Update::Of(std::vector<UpdateAction> actions) {
   return update;
 }
 
+bool Update::OnlyRemoves() const {
+  return !actions_.empty() && std::ranges::all_of(actions_, [](const UpdateAction& action) {
+    return action.kind == ActionKind::kRemove || action.kind == ActionKind::kDelete;
+  });
+}
+
 absl::StatusOr<Item> Update::Apply(const Item& before, Item* written) const {
   Item item = before;
   std::vector<Path> assigned;

@@ -23,6 +23,8 @@ class Update {
   static absl::StatusOr<Update> Of(std::vector<UpdateAction> actions);
 
   const std::vector<Path>& paths() const { return paths_; }  // sorted
+  // It then creates no item. An update without actions does.
+  bool OnlyRemoves() const;
   // If `written` is not null, it gets the values that were assigned.
   absl::StatusOr<Item> Apply(const Item& before, Item* written) const;
 

@@ -6,6 +6,7 @@ import collections
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -72,12 +73,19 @@ class DynaliteTest(TablesTest):
         print(dict(self.outcomes))
         self.assertGreater(self.outcomes["success"], self.outcomes.total() / 2)
 
+    def removes_from_nothing(self, request):
+        if re.search(r"\b(SET|ADD) ", request.get("UpdateExpression", "SET ")):
+            return False
+        return "Item" not in self.dynalite.call("GetItem", TableName=request["TableName"], Key=request["Key"])
+
     def compare(self, requests):
         name = {"TableName": requests.table}
         for client in self.client, self.dynalite:
             client.call("CreateTable", **requests.definition())
             self.wait_for("the table", lambda: client.call("DescribeTable", **name)["Table"]["TableStatus"] == "ACTIVE")
         for operation, request in [*(requests.next() for _ in range(REQUESTS_PER_SEED)), ("Scan", name)]:
+            if self.removes_from_nothing(request):
+                continue  # dynalite creates the item, and AWS does not
             ours, theirs = (outcome(client, operation, request) for client in (self.client, self.dynalite))
             self.assertEqual(ours, theirs, f"Hexad (-) and dynalite (+) differ on {operation} {json.dumps(request)}")
             self.outcomes[ours.get("error", "success")] += 1

@@ -208,6 +208,10 @@ absl::StatusOr<std::string> DescribeContinuousBackups(const Request& request, Si
   if (!request["PointInTimeRecoverySpecification"]["PointInTimeRecoveryEnabled"].boolean(true)) {
     return Invalid("Point-in-time recovery is always on; hexad volume retain sets its window");
   }
+  if (request["PointInTimeRecoverySpecification"]["RecoveryPeriodInDays"]) {
+    return Invalid(
+        "A table has no RecoveryPeriodInDays of its own; hexad volume retain sets the window");
+  }
   ASSIGN_OR_RETURN(const uint64_t oldest_ms, site.OldestRetainedMs());
   // Some SDKs send whole seconds, and a table's commit is a little later than its time.
   const uint64_t earliest_ms = (std::max(oldest_ms, now.table.created_ms + 100) / 1000 + 1) * 1000;
