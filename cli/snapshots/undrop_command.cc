@@ -81,6 +81,10 @@ absl::Status RunUndrop(const Session& session, const UndropOptions& options) {
   ASSIGN_OR_RETURN(const auto lock, launcher::LockBranch(launcher, name));
   const auto chosen = ChooseDropped(launcher, options.name, options.id);
   if (absl::IsNotFound(chosen.status()) && WasJustUndropped(launcher, name, options.id)) {
+    ASSIGN_OR_RETURN(const VolumeSet back, VolumeSet::Find(launcher, name));
+    for (const VolumeEntry& volume : back.volumes) {
+      RETURN_IF_ERROR(launcher::RenameOwner(launcher, volume.id(), volume.name));
+    }
     session.Say(absl::StrCat("volume ", name, " is back already"));
     if (session.json) session.Print({{"volume", name}});
     return absl::OkStatus();

@@ -104,7 +104,9 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   const auto outcome = ChooseOutcome(launcher, entry, options);
   WarnOfRefusal(outcome.status());
   if (outcome.ok() && outcome->fate == servers::DropFate::kKept) {
-    effects.emplace_back("keep its last state and its settings for 24 hours, for an undrop");
+    effects.emplace_back(
+        "keep its last state and its settings for 24 hours, for an undrop; longer if it has named "
+        "snapshots");
   } else {
     effects.emplace_back(outcome.ok() && !options.purge
                              ? "delete its data for good"
@@ -272,6 +274,18 @@ absl::Status CleanUpFreeName(const Session& session, launcher::Launcher& launche
   return CleanUp(session, launcher, name, compute::VolumeId());
 }
 
+// A repeated command must not reach an earlier volume of the name, whose named snapshots were promised to stay.
+absl::Status CheckPurgesNoNamedSnapshot(const launcher::Launcher& launcher, const std::string& name,
+                                        compute::VolumeId id) {
+  ASSIGN_OR_RETURN(const auto own, control::SnapshotsOf(launcher.cluster(), id));
+  const auto named =
+      std::ranges::find(own, compute::SnapshotKind::kNamed, &compute::SnapshotInfo::kind);
+  if (named == own.end()) return absl::OkStatus();
+  return process::Refused(
+      {"a dropped volume " + name + " has the snapshot " + named->name, "only its id deletes it",
+       process::Command({"volume", "drop", name, "--purge", "--id", control::IdText(id)})});
+}
+
 // Returns whether there was a dropped volume of that name.
 absl::StatusOr<bool> PurgeDropped(const Session& session, launcher::Launcher& launcher,
                                   const DropOptions& options) {
@@ -282,6 +296,8 @@ absl::StatusOr<bool> PurgeDropped(const Session& session, launcher::Launcher& la
   for (const compute::VolumeEntry& entry : dropped) {
     const compute::VolumeId id = entry.policy.snapshot->volume_id;
     const bool is_back = std::ranges::count(volumes, id, &compute::VolumeEntry::id) > 0;
+    if (!is_back && options.id.empty())
+      RETURN_IF_ERROR(CheckPurgesNoNamedSnapshot(launcher, options.name, id));
     if (!options.dry_run)
       RETURN_IF_ERROR(is_back ? FinishUndrop(launcher, entry)
                               : launcher::Purge(launcher, id, launcher::NamedSnapshots::kGo));

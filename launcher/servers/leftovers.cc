@@ -94,8 +94,8 @@ class NameCleaner {
     if (volume_) return absl::OkStatus();
     for (const auto& [key, value] : backups) {
       const std::string clone = key.substr(prefix.size());
-      const absl::Status found = engine_->Find(clone).status();
-      if (absl::IsUnavailable(found)) return found;
+      absl::Status found = engine_->Find(clone).status();
+      if (!found.ok() && !absl::IsNotFound(found)) return found;
       RETURN_IF_ERROR(MoveTableBackup(registers, key, value, found.ok() ? clone : ""));
       if (found.ok()) removed_.table_backups.push_back(clone);
     }

@@ -68,33 +68,6 @@ absl::Status RestoreVolume(Launcher& launcher, const VolumeEntry& dropped,
   return engine->Clone(spec).status();
 }
 
-// Makes its snapshots, clones and DynamoDB backups those of `name`.
-absl::Status RenameOwner(const Launcher& launcher, compute::VolumeId owner,
-                         const std::string& name) {
-  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
-  ASSIGN_OR_RETURN(const auto snapshots, engine->ListSnapshots());
-  for (const VolumeEntry& entry : snapshots) {
-    const SnapshotInfo& snapshot = *entry.policy.snapshot;
-    if (snapshot.volume_id != owner || snapshot.volume == name ||
-        snapshot.kind == compute::SnapshotKind::kDropped)
-      continue;
-    const absl::Status renamed = control::ChangeVolumePolicy(
-        launcher.cluster(), entry,
-        [&name](VolumePolicy& policy) { policy.snapshot->volume = name; });
-    if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
-  }
-  ASSIGN_OR_RETURN(const auto volumes, engine->List());
-  for (const VolumeEntry& clone : volumes) {
-    if (clone.policy.parent_id != owner) continue;
-    RETURN_IF_ERROR(RelistTableBackup(launcher, clone.name, name));
-    if (clone.policy.parent == name) continue;
-    const absl::Status renamed = control::ChangeVolumePolicy(
-        launcher.cluster(), clone, [&name](VolumePolicy& policy) { policy.parent = name; });
-    if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
-  }
-  return absl::OkStatus();
-}
-
 servers::ServerRequest RequestOf(const ServerSpec& saved, const std::string& volume) {
   servers::ServerRequest request{.engine = saved.engine, .volume = volume, .cache = saved.cache};
   request.endpoint = servers::ChangeFromDefaults(saved.endpoint, {});
@@ -214,6 +187,32 @@ absl::Status Purge(Launcher& launcher, compute::VolumeId id, NamedSnapshots name
     if (entry.policy.snapshot->volume_id == id) RETURN_IF_ERROR(FinishUndrop(launcher, entry));
   }
   return ForgetPurgedServers(launcher);
+}
+
+absl::Status RenameOwner(const Launcher& launcher, compute::VolumeId owner,
+                         const std::string& name) {
+  ASSIGN_OR_RETURN(const auto engine, launcher.cluster().ConnectEngine());
+  ASSIGN_OR_RETURN(const auto snapshots, engine->ListSnapshots());
+  for (const VolumeEntry& entry : snapshots) {
+    const SnapshotInfo& snapshot = *entry.policy.snapshot;
+    if (snapshot.volume_id != owner || snapshot.volume == name ||
+        snapshot.kind == compute::SnapshotKind::kDropped)
+      continue;
+    const absl::Status renamed = control::ChangeVolumePolicy(
+        launcher.cluster(), entry,
+        [&name](VolumePolicy& policy) { policy.snapshot->volume = name; });
+    if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
+  }
+  ASSIGN_OR_RETURN(const auto volumes, engine->List());
+  for (const VolumeEntry& clone : volumes) {
+    if (clone.policy.parent_id != owner) continue;
+    RETURN_IF_ERROR(RelistTableBackup(launcher, clone.name, name));
+    if (clone.policy.parent == name) continue;
+    const absl::Status renamed = control::ChangeVolumePolicy(
+        launcher.cluster(), clone, [&name](VolumePolicy& policy) { policy.parent = name; });
+    if (!absl::IsNotFound(renamed)) RETURN_IF_ERROR(renamed);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<servers::ServerRequest>> Undrop(Launcher& launcher,

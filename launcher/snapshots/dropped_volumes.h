@@ -46,6 +46,9 @@ absl::Status Purge(Launcher& launcher, compute::VolumeId id, NamedSnapshots name
 absl::StatusOr<std::optional<servers::ServerRequest>> Undrop(Launcher& launcher,
                                                              const compute::VolumeEntry& dropped,
                                                              const std::string& name);
+// A step of Undrop: makes the volume's snapshots, clones and DynamoDB backups those of `name`.
+absl::Status RenameOwner(const Launcher& launcher, compute::VolumeId owner,
+                         const std::string& name);
 absl::Status FinishUndrop(Launcher& launcher, const compute::VolumeEntry& dropped);
 
 }  // namespace hexad::launcher

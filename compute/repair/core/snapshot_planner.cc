@@ -88,6 +88,7 @@ void DropKeptStates(const SnapshotFacts& facts, std::optional<int64_t> wall_ms, 
     if (state.kind != SnapshotKind::kNamed) oldest_ms = state.time_ms;
     if (state.kind == SnapshotKind::kNamed) with_named.insert(state.volume_id);
   }
+  for (const SnapshotSource& volume : facts.volumes) with_named.erase(volume.id);  // a killed drop
   std::map<VolumeId, size_t> undos;
   std::set<std::pair<int64_t, std::string>> drops;
   for (const SnapshotInfo& state : states) {
@@ -192,7 +193,9 @@ void SnapshotPlanner::DropStrays(const SnapshotFacts& facts, Instant now, Snapsh
   const auto before = std::exchange(stray_until_, {});
   for (const SnapshotInfo& snapshot : facts.snapshots) {
     const auto first = first_shard.find(snapshot.volume_id);
-    if (snapshot.kind == SnapshotKind::kDropped || snapshot.kind == SnapshotKind::kNamed) continue;
+    // The first shard is written last and deleted first, so its lack marks the rest of a killed command.
+    const bool is_lost = snapshot.kind == SnapshotKind::kNamed && first == first_shard.end();
+    if (snapshot.kind == SnapshotKind::kDropped || is_lost) continue;
     if (first != first_shard.end() && names.contains({first->second, snapshot.name})) continue;
     const bool may_be_missed =
         snapshot.kind != SnapshotKind::kAutomatic && !purged.contains(snapshot.volume_id);
@@ -230,7 +233,9 @@ SnapshotPlan SnapshotPlanner::Plan(const SnapshotFacts& facts, Instant now) {
   DropKeptStates(facts, wall_ms, facts.is_disk_scarce && !has_automatic, plan.drop);
   DropStrays(facts, now, plan);
   for (const SnapshotInfo& snapshot : plan.drop) {
-    INVARIANT(snapshot.kind != SnapshotKind::kNamed ||
+    const bool is_stray =
+        stray_until_.contains(SnapshotVolumeName(snapshot.volume_id, snapshot.name));
+    INVARIANT(snapshot.kind != SnapshotKind::kNamed || is_stray ||
               (snapshot.expires_ms != 0 && facts.wall_ms >= snapshot.expires_ms));
   }
   return plan;

@@ -160,7 +160,9 @@ class Local(SnapshotCases, SupervisedTest):
         self.assertIn("new", self.hexad("run", "earlier", "--", "cat", "note"))
         self.assertEqual((len(self.snapshots("earlier", "named")), self.snapshots("files", "named")), (1, []))
         self.hexad("volume", "drop", "earlier")
-        self.hexad("volume", "drop", "earlier", "--purge")
+        self.assertIn("--id", self.hexad("volume", "drop", "earlier", "--purge", code=REFUSED))
+        [dropped] = self.json("volume", "list")["dropped_volumes"]
+        self.hexad("volume", "drop", "earlier", "--purge", "--id", dropped["id"])
         self.hexad("volume", "undrop", "earlier", code=FAILED)
         self.assertEqual(self.status()["orphans"], [])
 

@@ -228,6 +228,14 @@ TEST_F(SnapshotPlannerTest, ANamedSnapshotOutlastsAVolumeThatIsLost) {
   EXPECT_EQ(facts_.snapshots.size(), 1U);
 }
 
+TEST_F(SnapshotPlannerTest, TheLastStateOfAKilledDropExpiresBesideANamedSnapshot) {
+  Keep(SnapshotKind::kNamed, "mine", 1);
+  Keep(SnapshotKind::kDropped, "killed", 1, kDayMs);
+  Pass(2 * kDayMs);
+  EXPECT_THAT(NamesOf(SnapshotKind::kDropped), IsEmpty());
+  EXPECT_THAT(NamesOf(SnapshotKind::kNamed), ElementsAre("mine"));
+}
+
 TEST_F(SnapshotPlannerTest, ANamedSnapshotKeepsItsDroppedVolumeUntilTheDisksAreScarce) {
   Keep(SnapshotKind::kNamed, "mine", 9);
   Keep(SnapshotKind::kAutomatic, "auto", 9);
