@@ -30,10 +30,20 @@ inline bool IsWalSegment(std::string_view name) {
 
 // Such as 16384, 16384.1 and 16384_fsm. Some files of pg_xact match too; checkpoints sync them alike.
 inline bool IsRelationFile(std::string_view name) {
-  constexpr size_t kLongestOid = 10;
-  const std::string_view oid = name.substr(0, name.find_first_of("._"));
-  return !oid.empty() && oid.size() <= kLongestOid &&
-         oid.find_first_not_of("0123456789") == std::string_view::npos;
+  constexpr size_t kLongestNumber = 10;
+  const auto skip_number = [&name] {
+    const size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
+    name.remove_prefix(digits);
+    return digits > 0 && digits <= kLongestNumber;
+  };
+  const auto skip = [&name](std::string_view text) {
+    const bool is_next = name.starts_with(text);
+    if (is_next) name.remove_prefix(text.size());
+    return is_next;
+  };
+  if (!skip_number()) return false;
+  for (const char* fork : {"_fsm", "_vm", "_init"}) skip(fork);
+  return (!skip(".") || skip_number()) && name.empty();
 }
 
 // Only for a mount of `hexad postgres`: other programs are promised the order of all their writes.

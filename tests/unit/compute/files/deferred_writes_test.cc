@@ -195,7 +195,8 @@ TEST(PostgresFiles, OnlyWholePagesOfRelationsAreDeferred) {
   for (const char* name : {"16384", "16384.12", "1259_fsm", "4294967295_vm.1"}) {
     EXPECT_EQ(PostgresWriting(name, page), Writing::kDeferrable) << name;
   }
-  for (const char* name : {"", "pg_control", "xlogtemp.77", "000000010000000000000001"}) {
+  for (const char* name :
+       {"", "pg_control", "xlogtemp.77", "20270108.dump", "1.", "000000010000000000000001"}) {
     EXPECT_EQ(PostgresWriting(name, page), Writing::kInOrder) << name;
   }
   EXPECT_EQ(PostgresWriting("16384", {.file = kRoot, .size = 5000}), Writing::kInOrder);
