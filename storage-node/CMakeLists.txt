@@ -1,6 +1,6 @@
 # Ring 0: the node's core. Nothing below it may be linked here.
 hexad_library(hexad_storage_node_core LINK hexad_backtrack
-              DIRECTORIES log values/core core core/follow core/idle core/rebuild core/retention core/stamps core/sweep)
+              DIRECTORIES log values/core core core/follow core/idle core/rebuild core/retention core/stamps core/sweep scan)
 
 # Ring 1: the disk's twin in memory, and the plans carried out on either: all that a simulated node
 # needs besides its core.

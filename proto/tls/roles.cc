@@ -23,6 +23,7 @@ constexpr MethodRoles kMethodRoles[] = {
     {"/hexad.v1.SegmentService/ReadPage", Role::kReader},
     {"/hexad.v1.SegmentService/ReadMany", Role::kReader},
     {"/hexad.v1.SegmentService/ReadRun", Role::kReader},
+    {"/hexad.v1.SegmentService/ScanRun", Role::kReader},
     {"/hexad.v1.SegmentService/Gossip", Role::kAdmin, true},
     {"/hexad.v1.SegmentService/Summarize", Role::kAdmin, true},
     {"/hexad.v1.SegmentService/Scrub", Role::kAdmin, true},

@@ -30,8 +30,9 @@ bool Parse(UnaryCall& call, google::protobuf::Message& request) {
 
 }  // namespace
 
-CallRouter::CallRouter(NodeDriver& driver, NodeLevel& level, Describe describe)
-    : driver_(driver), level_(level), describe_(std::move(describe)) {}
+CallRouter::CallRouter(NodeDriver& driver, NodeLevel& level, NodeMetrics& metrics,
+                       Describe describe)
+    : driver_(driver), level_(level), describe_(std::move(describe)), reads_(metrics) {}
 
 const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
   static const auto* methods = new std::map<std::string, Method>{

@@ -30,7 +30,7 @@ class CallRouter {
   using Described = std::function<void(absl::StatusOr<v1::NodeDescription>)>;
   using Describe = std::function<void(const v1::DescribeRequest& request, Described)>;
 
-  CallRouter(NodeDriver& driver, NodeLevel& level, Describe describe);
+  CallRouter(NodeDriver& driver, NodeLevel& level, NodeMetrics& metrics, Describe describe);
 
   // Loop thread, inside a drain. Answers at once what needs no plan and no write.
   void Route(UnaryCall& call);

@@ -29,6 +29,10 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
       received_bytes(
           server.Counter("hexad_node_received_bytes_total", "Bytes of frames from writers")),
       sent_page_bytes(server.Counter("hexad_node_sent_page_bytes_total", "Bytes of pages read")),
+      scanned_pages(server.Counter("hexad_node_scanned_pages_total",
+                                   "Pages that parallel queries have scanned here")),
+      sent_scan_bytes(
+          server.Counter("hexad_node_sent_scan_bytes_total", "Bytes of those scans' results")),
       sent_log_bytes(server.Counter("hexad_node_sent_log_bytes_total",
                                     "Bytes of boxcars given to peers and to openings")),
       gossip_fills(

@@ -19,6 +19,8 @@ class NodeMetrics {
   prometheus::Histogram& boxcar_bytes;          // of each boxcar that arrives
   prometheus::Counter& received_bytes;          // frames of Log streams
   prometheus::Counter& sent_page_bytes;         // pages read
+  prometheus::Counter& scanned_pages;           // for parallel query
+  prometheus::Counter& sent_scan_bytes;         // their results
   prometheus::Counter& sent_log_bytes;          // boxcars given to peers and to openings
   prometheus::Counter& gossip_fills;            // answers of peers that brought boxcars
   prometheus::Counter& gossip_boxcars;          // and how many

@@ -14,6 +14,7 @@ namespace {
 constexpr char kReadPage[] = "/hexad.v1.SegmentService/ReadPage";
 constexpr char kReadMany[] = "/hexad.v1.SegmentService/ReadMany";
 constexpr char kReadRun[] = "/hexad.v1.SegmentService/ReadRun";
+constexpr char kScanRun[] = "/hexad.v1.SegmentService/ScanRun";
 
 using PageQuestions = absl::StatusOr<std::vector<quorum::ReadPage>>;
 
@@ -41,6 +42,19 @@ PageQuestions ParseQuestions(UnaryCall& call) {
   return absl::InvalidArgumentError(absl::StrCat("not a ", request.GetTypeName()));
 }
 
+// Sets `scan` if the call is one.
+PageQuestions ParseCall(UnaryCall& call, std::optional<ScanCall>& scan) {
+  if (call.method() == kReadPage) return ParseQuestions<v1::ReadPageRequest>(call);
+  if (call.method() == kReadMany) return ParseQuestions<v1::ReadManyRequest>(call);
+  if (call.method() == kReadRun) return ParseQuestions<v1::ReadRunRequest>(call);
+  v1::ScanRunRequest request;
+  if (!call.ParseRequest(request)) return absl::InvalidArgumentError("not a ScanRunRequest");
+  auto parsed = ScanCall::Parse(request);
+  if (!parsed.ok()) return parsed.status();
+  scan = *std::move(parsed);
+  return QuestionsOf(request.run());
+}
+
 void SendPages(UnaryCall& call, const std::vector<proto::ReadAnswer>& answers) {
   if (call.method() == kReadPage) {
     v1::ReadPageAnswer wire;
@@ -60,30 +74,29 @@ void SendPages(UnaryCall& call, const std::vector<proto::ReadAnswer>& answers) {
 }  // namespace
 
 bool ReadCalls::Serves(const std::string& method) {
-  return method == kReadPage || method == kReadMany || method == kReadRun;
+  return method == kReadPage || method == kReadMany || method == kReadRun || method == kScanRun;
 }
 
 std::vector<NodeInput> ReadCalls::Start(UnaryCall& call) {
-  const PageQuestions reads = call.method() == kReadPage ? ParseQuestions<v1::ReadPageRequest>(call)
-                              : call.method() == kReadMany
-                                  ? ParseQuestions<v1::ReadManyRequest>(call)
-                                  : ParseQuestions<v1::ReadRunRequest>(call);
+  std::optional<ScanCall> scan;
+  const PageQuestions reads = ParseCall(call, scan);
   if (!reads.ok()) {
     call.Fail(reads.status());
     return {};
   }
+  Waiting waiting{&call, std::vector<proto::ReadAnswer>(reads->size()),
+                  std::vector<bool>(reads->size()), reads->size(), std::move(scan)};
   if (reads->empty()) {
-    SendPages(call, {});
+    Send(waiting);
     return {};
   }
   std::vector<NodeInput> inputs;
   inputs.reserve(reads->size());
-  Waiting waiting{&call, std::vector<proto::ReadAnswer>(reads->size()),
-                  std::vector<bool>(reads->size()), reads->size()};
   const absl::MutexLock lock(&mutex_);
-  waiting_.emplace(CallId(next_id_), std::move(waiting));
+  uint64_t& next_id = waiting.scan.has_value() ? next_scan_id_ : next_id_;
+  waiting_.emplace(CallId(next_id), std::move(waiting));
   for (const quorum::ReadPage& read : *reads) {
-    inputs.emplace_back(ReadAsked{CallId(next_id_++), read});
+    inputs.emplace_back(ReadAsked{CallId(next_id++), read});
   }
   return inputs;
 }
@@ -101,7 +114,17 @@ void ReadCalls::Answer(CallId page, proto::ReadAnswer answer) {
   if (--waiting.pages_left > 0) return;
   const Calls::node_type ended = waiting_.extract(std::prev(after));
   lock.Release();
-  SendPages(*ended.mapped().call, ended.mapped().answers);
+  Send(ended.mapped());
+}
+
+void ReadCalls::Send(const Waiting& ended) {
+  if (!ended.scan.has_value()) return SendPages(*ended.call, ended.answers);
+  const v1::ScanRunAnswer answer = ended.scan->Run(ended.answers);
+  if (answer.has_result()) {
+    metrics_.scanned_pages.Increment(static_cast<double>(ended.answers.size()));
+    metrics_.sent_scan_bytes.Increment(static_cast<double>(answer.result().size()));
+  }
+  ended.call->Answer(answer);
 }
 
 void ReadCalls::FailAll(const absl::Status& status) {

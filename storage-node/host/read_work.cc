@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <span>
+#include <thread>
 #include <utility>
 
 #include "proto/read_codec.h"
@@ -11,9 +12,20 @@
 #include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
+namespace {
+
+WorkThreadsOptions ScanThreadOptions() {
+  const auto half_the_cpus = static_cast<int>(std::thread::hardware_concurrency() / 2);
+  return {.name = "hexad-scan",
+          .threads = std::clamp(half_the_cpus, 1, 4),
+          .max_queue = 16384,
+          .nice = 10};
+}
+
+}  // namespace
 
 ReadWork::ReadWork(ScrubWork::Site site, WorkThreads& threads)
-    : site_(std::move(site)), threads_(threads) {}
+    : site_(std::move(site)), threads_(threads), scan_threads_(ScanThreadOptions()) {}
 
 void ReadWork::On(std::vector<ServeRead> reads) {
   std::ranges::sort(reads, {}, [](const ServeRead& read) {
@@ -26,7 +38,8 @@ void ReadWork::On(std::vector<ServeRead> reads) {
     batch->calls.push_back(read.call);
     batch->plans.push_back(std::move(read.plan));
   }
-  if (threads_.Post([this, batch] { Serve(*batch); }, reads.size())) return;
+  WorkThreads& threads = ReadCalls::IsOfScan(reads.front().call) ? scan_threads_ : threads_;
+  if (threads.Post([this, batch] { Serve(*batch); }, reads.size())) return;
   for (size_t i = 0; i < reads.size(); ++i) {
     site_.router.Answer(batch->calls[i], proto::ReadAnswer(Busy(batch->plans[i].envelope)));
   }
@@ -61,7 +74,9 @@ void ReadWork::Answer(CallId call, const ReadPlan& plan,
     }
     return answer(CannotServe(plan.envelope, page.status()));
   }
-  site_.metrics.sent_page_bytes.Increment(static_cast<double>(page->page.size()));
+  if (!ReadCalls::IsOfScan(call)) {
+    site_.metrics.sent_page_bytes.Increment(static_cast<double>(page->page.size()));
+  }
   answer(*std::move(page));
 }
 

@@ -1,5 +1,6 @@
 // Serves page reads from the store. The reads of one call are one piece of work, and share the
-// store's iterators, which cost more to create than to move.
+// store's iterators, which cost more to create than to move. Scans have threads of their own, which yield to
+// commits and to other reads.
 #pragma once
 
 #include <vector>
@@ -9,12 +10,14 @@
 
 namespace hexad::storage_node {
 
-// Thread-safe. Stop `threads` before destroying it.
+// Thread-safe. Stop it and `threads` before destroying it.
 class ReadWork {
  public:
   ReadWork(ScrubWork::Site site, WorkThreads& threads);
 
+  // REQUIRES: all are of one call.
   void On(std::vector<ServeRead> reads);
+  void Stop() { scan_threads_.Stop(); }
 
  private:
   struct Batch {
@@ -27,6 +30,7 @@ class ReadWork {
 
   const ScrubWork::Site site_;
   WorkThreads& threads_;
+  WorkThreads scan_threads_;
 };
 
 }  // namespace hexad::storage_node

@@ -189,7 +189,7 @@ absl::Status RunningNode::Serve() {
                              [this](uint32_t level) { server_->SetLevel(level); },
                              [this](const absl::Status& status) { FailStop(status); }});
   router_ = std::make_unique<CallRouter>(
-      *driver_, *level_,
+      *driver_, *level_, metrics_,
       [this](const v1::DescribeRequest& request, CallRouter::Described described) {
         Describe(request, std::move(described));
       });
@@ -260,6 +260,7 @@ void RunningNode::Stop() {
   if (listener_watch_ != nullptr) listener_watch_->Stop();
   if (router_ != nullptr) router_->FailAll(Stopping());
   if (coalescer_ != nullptr) coalescer_->Stop();
+  if (reads_ != nullptr) reads_->Stop();
   if (scrub_ != nullptr) scrub_->Stop();
   if (fills_ != nullptr) fills_->Stop();
   if (describer_ != nullptr) describer_->Stop();

@@ -374,6 +374,7 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     out.set_free_share_bytes(space.free_bytes);
     out.set_reserve_share_bytes(space.reserve_bytes);
     out.set_resident_bytes(process::ResidentBytes());
+    out.set_scanned_pages(static_cast<uint64_t>(metrics_.scanned_pages.Value()));
     out.set_clock_us(absl::ToUnixMicros(absl::Now()));
     if (options_.credentials != nullptr) {
       out.set_certificate_expires_s(options_.credentials->identity().expires_s);

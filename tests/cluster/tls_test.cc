@@ -62,7 +62,8 @@ bool MayCall(Role role, const std::string& method) {
        "Segment/Scrub Segment/Fill Segment/ExchangeStamps"},
       {Role::kReader,
        "Node/Describe Node/ReadRegisters Node/ReadCopies Segment/Log Segment/ReadPage "
-       "Segment/ReadMany Segment/ReadRun Compute/Describe Compute/Role Compute/ReadPages "
+       "Segment/ReadMany Segment/ReadRun Segment/ScanRun "
+       "Compute/Describe Compute/Role Compute/ReadPages "
        "Compute/PinReadPoint Compute/Locate Compute/RecentCommits Mount/Describe "
        "Mount/RecentCommits"},
       {Role::kWriter, "Node/PrepareRegister Node/AcceptRegister Compute/WritePages Mount/Flush"},
