@@ -6,7 +6,7 @@ file(GLOB mounted_files CONFIGURE_DEPENDS mount/mounted_files*.cc mount/lineage.
 hexad_library(hexad_files DIRECTORIES overlay overlay/control SOURCES ${mounted_files}
               LINK hexad_files_core hexad_compute_engine spdlog::spdlog)
 
-hexad_library(hexad_files_mount DIRECTORIES mount mount/lease mount/service overlay/mount EXCEPT ${mounted_files}
+hexad_library(hexad_files_mount DIRECTORIES mount mount/lease mount/scan mount/service overlay/mount EXCEPT ${mounted_files}
               LINK hexad_files hexad_compute_host hexad_process hexad_program_tls PkgConfig::fuse3
               APART mount/placeholder.cc) # includes the kernel's FUSE header instead of libfuse's
 

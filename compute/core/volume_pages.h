@@ -133,6 +133,7 @@ class VolumePages {
 
   const VolumeCore& core() const { return core_; }
   VolumeCore& core() { return core_; }
+  PageSources& sources() { return storage_.sources(); }
   bool closed() const { return closed_; }
   bool idle() const { return reads_.empty() && fetches_.empty(); }  // nobody waits for a page
   uint64_t cache_hits() const { return cache_hits_; }

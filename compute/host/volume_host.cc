@@ -12,6 +12,7 @@
 #include "compute/host/volume_turn.h"
 #include "compute/io/clocks.h"
 #include "compute/io/page_calls.h"
+#include "compute/io/scan_calls.h"
 
 namespace hexad::compute {
 namespace {
@@ -53,6 +54,7 @@ VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry en
       nodes_(std::move(nodes)),
       entry_(std::move(entry)),
       options_(std::move(options)),
+      scan_calls_(std::make_shared<ScanCalls>(nodes_)),
       lease_(options_.read_only || options_.lease.length == Duration()
                  ? nullptr
                  : std::make_shared<LeaseHost>(nodes_, entry_.name, options_.lease, links_)),

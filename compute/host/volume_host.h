@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/core/paged_volume.h"
+#include "compute/core/reads/page_scans.h"
 #include "compute/engine.h"
 #include "compute/host/blocking_volume.h"
 #include "compute/host/callback_lane.h"
@@ -27,9 +28,10 @@ namespace hexad::compute {
 
 class CacheFile;
 class PageCalls;
+class ScanCalls;
 
 // Thread-safe. Held by shared_ptr; Close() before the last one goes.
-class VolumeHost final : public BlockingVolume, public LinkListener {
+class VolumeHost final : public BlockingVolume, public PageScans, public LinkListener {
  public:
   VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry, OpenOptions options);
   ~VolumeHost() override;
@@ -50,6 +52,9 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   VolumeStatistics Statistics() const override;
   bool ListenToAcks(const AckListener& listener) override;
   std::shared_ptr<WriterLease> lease() override { return lease_; }
+
+  uint32_t pages_per_pg() const override { return entry_.pages_per_pg; }
+  void Scan(PageScan scan, Done done) override;
 
   void OnLinkUp(StorageLink& link, Incarnation incarnation) override;
   void OnLinkDown(StorageLink& link) override;
@@ -79,6 +84,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   const VolumeEntry entry_;
   const OpenOptions options_;
   const std::shared_ptr<StorageLinks> links_ = std::make_shared<StorageLinks>(nodes_);
+  const std::shared_ptr<ScanCalls> scan_calls_;
   const std::shared_ptr<LeaseHost> lease_;  // may be null
   std::shared_ptr<Event> open_event_;       // fixed after Open
   std::shared_ptr<PageCalls> page_calls_;   // fixed after Open

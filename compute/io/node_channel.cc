@@ -198,4 +198,11 @@ void NodeChannel::ReadRun(const v1::ReadRunRequest& ask, Duration timeout,
   });
 }
 
+void NodeChannel::ScanRun(const v1::ScanRunRequest& ask, Duration timeout,
+                          Done<v1::ScanRunAnswer> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return segments_->AsyncScanRun(context, ask, queue);
+  });
+}
+
 }  // namespace hexad::compute

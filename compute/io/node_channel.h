@@ -65,6 +65,7 @@ class NodeChannel {
   void Fill(const v1::FillAsk& ask, Duration timeout, Done<v1::FillPart> done);
   void ReadMany(const v1::ReadManyRequest& ask, Duration timeout, Done<v1::ReadManyAnswer> done);
   void ReadRun(const v1::ReadRunRequest& ask, Duration timeout, Done<v1::ReadRunAnswer> done);
+  void ScanRun(const v1::ScanRunRequest& ask, Duration timeout, Done<v1::ScanRunAnswer> done);
 
  private:
   // `start` is the stub's method: AsyncDescribe, ...

@@ -96,13 +96,21 @@ StartedRead FileBytes::Read(uint64_t offset, size_t size) {
 }
 
 std::vector<PageNo> FileBytes::Locate(uint64_t offset, size_t size) {
-  std::vector<PageNo> pages;
+  const uint64_t first = offset / page_size_;
   const uint64_t end = (std::min(inode_.size, offset + size) + page_size_ - 1) / page_size_;
-  for (uint64_t page = offset / page_size_; page < end;) {
+  std::vector<PageNo> pages = PagesOf(first, std::max(first, end) - first);
+  std::erase(pages, PageNo(0));
+  return pages;
+}
+
+std::vector<PageNo> FileBytes::PagesOf(uint64_t first, size_t count) {
+  std::vector<PageNo> pages(count, PageNo(0));
+  const uint64_t end = first + count;
+  for (uint64_t page = first; page < end;) {
     const auto extent = extents_.FindFrom(page);
     if (!extent.has_value() || !transaction_.ok()) break;
     for (page = std::max(page, extent->at); page < std::min(end, extent->end()); ++page) {
-      pages.emplace_back(extent->first + static_cast<uint32_t>(page - extent->at));
+      pages[page - first] = PageNo(extent->first + static_cast<uint32_t>(page - extent->at));
     }
   }
   return pages;

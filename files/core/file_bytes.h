@@ -28,6 +28,8 @@ class FileBytes {
   const std::vector<PageNo>& read_whole() const { return read_whole_; }
   // The pages of the volume that hold these bytes, as far as the cached part of the tree shows.
   std::vector<PageNo> Locate(uint64_t offset, size_t size);
+  // One for each of these pages of the file; page 0 for a hole.
+  std::vector<PageNo> PagesOf(uint64_t first, size_t count);
   // Before a Write: wants the pages that it will overwrite, if they are cached. It then logs their
   // differences instead of whole pages.
   void WantCached(uint64_t offset, size_t size, const std::function<bool(PageNo)>& is_cached);

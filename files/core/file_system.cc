@@ -19,6 +19,21 @@ uint64_t PagesForFreeing(uint64_t most_pages) {
   return std::min(most_pages / 4, 128 + most_pages / 256);
 }
 
+void Format(Operation& operation, FileTime now) {
+  Superblock& superblock = operation.transaction.superblock;
+  superblock = {};
+  superblock.end = superblock.used_pages = 1;
+  superblock.next_ino = kRoot.value() + 1;
+  superblock.files = 1;
+  operation.tree.Make();
+  Inode root;
+  root.mode = S_IFDIR | 0755;
+  root.links = 2;
+  root.modified = root.changed = now;
+  root.parent = kRoot;
+  operation.inodes.Store(kRoot, root);
+}
+
 }  // namespace
 
 FileSystem::FileSystem(const FileSystemOptions& options)
@@ -79,21 +94,6 @@ Answer<Done> FileSystem::Open(FileTime now) {
   return {error > 0 ? EINVAL : error};
 }
 
-void FileSystem::Format(Operation& operation, FileTime now) {
-  Superblock& superblock = operation.transaction.superblock;
-  superblock = {};
-  superblock.end = superblock.used_pages = 1;
-  superblock.next_ino = kRoot.value() + 1;
-  superblock.files = 1;
-  operation.tree.Make();
-  Inode root;
-  root.mode = S_IFDIR | 0755;
-  root.links = 2;
-  root.modified = root.changed = now;
-  root.parent = kRoot;
-  operation.inodes.Store(kRoot, root);
-}
-
 Trimmed FileSystem::Trim() { return store_.Trim(); }
 
 std::vector<WantedPage> FileSystem::TakeWanted() { return store_.TakeWanted(); }
@@ -126,20 +126,6 @@ Space FileSystem::space() const {
   const uint64_t usable = options_.most_pages - PagesForFreeing(options_.most_pages);
   return {usable, usable - std::min(usable, superblock_.used_pages), superblock_.files,
           preallocations_.bytes()};
-}
-
-void FileSystem::DropLink(Operation& operation, Ino ino, FileTime now) {
-  Inode inode = operation.inodes.Load(ino);
-  if (inode.links == 0) {
-    operation.transaction.FailDamaged(operation.transaction.superblock.root,
-                                      "leads to a name of a removed file");
-  }
-  inode.links = inode.IsFolder() ? 0 : inode.links - 1;
-  inode.changed = now;
-  operation.inodes.Store(ino, inode);
-  if (inode.links > 0) return;
-  operation.tree.Put(Key(kNobody, KeyKind::kNameless).Add(ino.value()).view(), {});
-  operation.nameless.push_back(ino);
 }
 
 void FileSystem::DropFile(Operation& operation, Ino ino) {

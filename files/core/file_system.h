@@ -83,6 +83,9 @@ class FileSystem {
                      Writing how = Writing::kInOrder);
   // A hint that nobody will read or change the pages that end in this range. It needs no pages.
   void Discard(Ino file, uint64_t offset, size_t size);
+  // The volume's page for each of `count` pages of the file. It is page 0 for a hole, and for one whose
+  // last change has not been through ChangesTaken.
+  Answer<std::vector<PageNo>> LocateDurable(Ino file, uint64_t first, uint32_t count);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);
   // The bytes become zeros, and whole pages of them are given back. The size stays.
@@ -122,9 +125,6 @@ class FileSystem {
   int End(Operation& operation);
   // What a scan that makes this request will soon read.
   std::vector<PageNo> PagesAhead(const ReadRequest& request);
-  void Format(Operation& operation, FileTime now);
-  // The last name of a file may go: it lives until Forget.
-  static void DropLink(Operation& operation, Ino ino, FileTime now);
   void DropFile(Operation& operation, Ino ino);
 
   const FileSystemOptions options_;

@@ -151,6 +151,17 @@ void FileSystem::Discard(Ino file, uint64_t offset, size_t size) {
   for (const PageNo page : body.Locate(offset, end - offset)) store_.Discard(page);
 }
 
+Answer<std::vector<PageNo>> FileSystem::LocateDurable(Ino file, uint64_t first, uint32_t count) {
+  Operation operation = Begin(Purpose::kRead);
+  Inode inode = LoadFile(operation, file);
+  std::vector<PageNo> pages =
+      FileBytes(operation.tree, allocator_, file, inode).PagesOf(first, count);
+  for (PageNo& page : pages) {
+    if (!store_.IsAsInVolume(page)) page = PageNo(0);
+  }
+  return {End(operation), std::move(pages)};
+}
+
 Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
   Inode inode = LoadFile(operation, file);

@@ -4,8 +4,27 @@
 #include <cerrno>
 
 #include "files/core/file_system.h"
+#include "files/core/key.h"
 
 namespace hexad::compute::files {
+namespace {
+
+// The last name of a file may go: it lives until Forget.
+void DropLink(Operation& operation, Ino ino, FileTime now) {
+  Inode inode = operation.inodes.Load(ino);
+  if (inode.links == 0) {
+    operation.transaction.FailDamaged(operation.transaction.superblock.root,
+                                      "leads to a name of a removed file");
+  }
+  inode.links = inode.IsFolder() ? 0 : inode.links - 1;
+  inode.changed = now;
+  operation.inodes.Store(ino, inode);
+  if (inode.links > 0) return;
+  operation.tree.Put(Key(kNobody, KeyKind::kNameless).Add(ino.value()).view(), {});
+  operation.nameless.push_back(ino);
+}
+
+}  // namespace
 
 Answer<Attributes> FileSystem::Find(Ino folder, std::string_view name) {
   Operation operation = Begin(Purpose::kRead);

@@ -75,6 +75,11 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new, Writing how) {
 
 bool PageStore::IsInWindow(PageNo page) const { return window_.contains(page); }
 
+bool PageStore::IsAsInVolume(PageNo page) const {
+  const auto found = frames_.find(page);
+  return found == frames_.end() || found->second.clean != nullptr;
+}
+
 void PageStore::Keep(PageNo page) {
   if (const auto found = frames_.find(page); found != frames_.end()) found->second.is_kept = true;
 }

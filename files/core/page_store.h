@@ -53,6 +53,8 @@ class PageStore {
   // True if every MTR that is taken next has the page.
   bool IsInWindow(PageNo page) const;
   bool IsDeferred(PageNo page) const { return deferred_.contains(page); }
+  // False if it is changed, deferred or taken.
+  bool IsAsInVolume(PageNo page) const;
   // Drops what is too much. Between two calls nothing is dropped.
   Trimmed Trim();
   // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.

@@ -22,6 +22,7 @@
 #include "files/mount/fuse_names.h"
 #include "files/mount/fuse_operations.h"
 #include "files/mount/placeholder.h"
+#include "files/mount/scan/fuse_scans.h"
 #include "process/unique_fd.h"
 
 namespace hexad::compute::files {
@@ -162,6 +163,7 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   context->syncs_on_close = place.syncs_on_close;
   context->serves_postgres = place.serves_postgres;
   context->write_through = place.write_through;
+  if (place.serves_postgres) EnableScans(*context, operations);
   return Mount(place, {&operations, context, RequestThreads(), RequestThreads(), &context->session},
                std::move(ended));
 }

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <ctime>
+#include <memory>
 #include <utility>
 
 #include "files/mount/mounted_files.h"
@@ -16,6 +17,8 @@
 #include "files/mount/write_through.h"
 
 namespace hexad::compute::files {
+
+class TableScans;
 
 // How long the kernel may keep a name or attributes.
 inline constexpr double kForEver = 1e9;  // seconds
@@ -32,6 +35,7 @@ struct FuseContext {
   bool syncs_on_close = false;
   bool serves_postgres = false;
   WriteThrough write_through;
+  std::shared_ptr<TableScans> scans;  // may be null
 };
 
 // Replies once the change that `answer` reports is durable. A killed thread gets the answer early:

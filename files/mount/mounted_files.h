@@ -17,8 +17,8 @@
 // an epoch cuts one off (compute/core/gapless.h). Changed pages stay here until they are durable:
 // between two epochs the volume shows only durable pages.
 //
-// The volume's callbacks may come on the calling thread: only IsCached and StartDirectRead are called
-// under the mutex.
+// The volume's callbacks may come on the calling thread: only IsCached, StartDirectRead and vdl are
+// called under the mutex.
 #pragma once
 
 #include <atomic>
@@ -139,6 +139,7 @@ class MountedFiles {
   Instant Tick(Instant now);
   void set_wake(std::function<void()> wake);
 
+  Volume& volume() const { return *volume_; }
   uint32_t page_size() const { return volume_->page_size(); }
   // What is wrong with the file system, if Open failed.
   std::string problem() const;
