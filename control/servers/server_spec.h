@@ -23,7 +23,7 @@ inline constexpr int kMaxShards = 16;
 //   ServerSpec::port -> [PgBouncer -> pooled_port] -> endpoint -> server_port
 //   reader_port -> [PgBouncer -> pooled_reader_port] -> endpoint -> a replica, or server_port
 struct EndpointSpec {
-  int replicas = 0;
+  int replicas = 0;  // at most
   bool pool = false;
   int64_t pause_after_ms = 0;  // 0: never
   int64_t max_lag_ms = 30'000;
@@ -32,11 +32,13 @@ struct EndpointSpec {
   int server_port = 0;
   int pooled_port = 0;
   int pooled_reader_port = 0;
-  int replica_port = 0;  // on hosts, where other endpoints reach this host's replica
-  int pool_size = 20;    // server connections for each database and user
+  int replica_port = 0;      // on hosts, where other endpoints reach this host's replica
+  int pool_size = 20;        // server connections for each database and user
+  int elastic_replicas = 0;  // how many of `replicas` run only under load: MAX - MIN
 
   bool operator==(const EndpointSpec&) const = default;
   bool exists() const { return replicas > 0 || pool || pause_after_ms > 0; }
+  int min_replicas() const { return replicas - elastic_replicas; }
   bool IsValid() const;
 };
 

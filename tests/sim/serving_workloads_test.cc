@@ -17,9 +17,9 @@ TEST(ServingWorkloads, TheOverlayMovesItsBaseAndFreesBlocksDuringFaults) {
 TEST(ServingWorkloads, TheEndpointReachesEveryOutcome) {
   CaseCounts counts;
   for (uint64_t seed = 1; seed <= 150; ++seed) CountEndpointCases(seed, counts);
-  for (const char* outcome :
-       {"forwarded", "to_replicas", "rejected", "during_stop", "wakes", "timed_out", "refused",
-        "abandoned", "late_reads", "expired", "used_just_in_time"}) {
+  for (const char* outcome : {"forwarded", "to_replicas", "rejected", "during_stop", "wakes",
+                              "timed_out", "refused", "abandoned", "late_reads", "expired",
+                              "used_just_in_time", "first_reader", "busy", "underused", "unused"}) {
     EXPECT_GT(counts[outcome], 10U) << outcome;
   }
 }

@@ -235,6 +235,7 @@ Verdict RunEndpoint(uint64_t seed, const World::Narrate& narrate, CaseCounts& co
   EndpointWorld(seed, run, counts).Run();
   RunReplicaLeases(seed, run, counts);
   RunBranchExpiries(seed, run, counts);
+  RunReplicaScaling(seed, run, counts);
   return run.verdict();
 }
 

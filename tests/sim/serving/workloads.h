@@ -25,5 +25,6 @@ void CountDynamodbCases(uint64_t seed, CaseCounts& counts);
 class StandaloneRun;
 void RunReplicaLeases(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
 void RunBranchExpiries(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
+void RunReplicaScaling(uint64_t seed, StandaloneRun& run, CaseCounts& counts);
 
 }  // namespace hexad::sim
