@@ -16,11 +16,17 @@ bool Router::Arrive(ClientId id, Route route, bool has_room, Instant now) {
     ++totals_.refused;
     return false;
   }
+  if (route == Route::kReader) {
+    ++totals_.accepted_readers;
+    if (is_scaled_to_zero_ && queued == 0) wait_began_ = now;
+  }
   ++queued;
   ++totals_.accepted;
   idle_since_.reset();
   unused_for_ = {};
-  pending_.emplace(id, Pending{.route = route, .deadline = now + options_.wait_timeout});
+  pending_.emplace(id, Pending{.route = route,
+                               .deadline = now + options_.wait_timeout,
+                               .may_stay_on_writer = is_cold_});
   return true;
 }
 
@@ -79,6 +85,12 @@ void Router::Remove(int index) {
   }
 }
 
+void Router::SetRetired(int index, bool is_retired) {
+  INVARIANT(index != kWriterIndex);
+  if (const auto found = backends_.find(index); found != backends_.end())
+    found->second.is_retired = is_retired;
+}
+
 void Router::RequireGeneration(uint64_t generation) {
   if (generation <= generation_) return;
   generation_ = generation;
@@ -106,8 +118,8 @@ Router::Backend* Router::Find(const Target& target) {
   return found != backends_.end() && found->second.offer == target.offer ? &found->second : nullptr;
 }
 
-bool Router::IsCurrent(int index, const Backend& backend) const {
-  return index == kWriterIndex || backend.generation == generation_;
+bool Router::TakesClients(int index, const Backend& backend) const {
+  return index == kWriterIndex || (backend.generation == generation_ && !backend.is_retired);
 }
 
 std::optional<int> Router::Choose(Route route, Instant now) const {
@@ -117,7 +129,7 @@ std::optional<int> Router::Choose(Route route, Instant now) const {
   std::optional<int> best;
   for (const auto& [index, backend] : backends_) {
     if (route == Route::kWriter && index != kWriterIndex) break;
-    if (!IsCurrent(index, backend) || (index == kWriterIndex && awaits_replica)) continue;
+    if (!TakesClients(index, backend) || (index == kWriterIndex && awaits_replica)) continue;
     if (backend.retry_at && (now < *backend.retry_at || backend.connecting > 0)) continue;
     if (!best || *best == kWriterIndex || backend.clients < backends_.at(*best).clients) {
       best = index;
@@ -139,10 +151,12 @@ void Router::TrackReplicas(Instant now) {
   bool has_replica = false;
   bool is_reachable = false;
   for (const auto& [index, backend] : backends_) {
-    if (index == kWriterIndex || !IsCurrent(index, backend)) continue;
+    if (index == kWriterIndex || !TakesClients(index, backend)) continue;
     has_replica = true;
     is_reachable = is_reachable || !backend.retry_at;
   }
+  const bool was_cold = std::exchange(is_cold_, is_scaled_to_zero_ || (is_cold_ && !has_replica));
+  if (was_cold && !is_cold_) fallbacks_.clear();  // they stay on the writer
   if (std::exchange(had_replica_, has_replica) && !has_replica) wait_began_.reset();
   if (!wait_began_) wait_began_ = now;
   if (now < *wait_began_ + replica_wait_) next_deadline_ = *wait_began_ + replica_wait_;
@@ -150,7 +164,7 @@ void Router::TrackReplicas(Instant now) {
 }
 
 void Router::CloseFallbacks(Instant now, std::vector<Effect>& effects) {
-  if (!replica_since_) return;
+  if (!replica_since_ || is_cold_) return;
   if (now < *replica_since_ + kFallbackGrace) {
     next_deadline_ = std::min(next_deadline_, *replica_since_ + kFallbackGrace);
     return;
@@ -217,7 +231,8 @@ bool Router::Advance(ClientId id, Pending& client, Instant now, std::vector<Effe
   }
   if (client.phase == Phase::kCleared) {
     sessions_.emplace(id, client.target);
-    if (client.route == Route::kReader && client.target.index == kWriterIndex)
+    if (client.route == Route::kReader && client.target.index == kWriterIndex &&
+        (is_cold_ || !client.may_stay_on_writer))
       fallbacks_.insert(id);
     effects.push_back({Effect::Kind::kForward, id});
     return false;
@@ -291,11 +306,16 @@ EndpointState Router::state() const {
   for (const auto& [id, target] : sessions_) {
     if (target.index == kWriterIndex) ++state.writer_sessions;
   }
+  state.readers =
+      static_cast<uint32_t>(pending_by_route_[static_cast<size_t>(Route::kReader)] +
+                            fallbacks_.size() + sessions_.size() - state.writer_sessions);
   for (const auto& [index, backend] : backends_) {
     if (index == kWriterIndex) {
       state.writer_generation = backend.generation;
-    } else if (IsCurrent(index, backend)) {
+    } else if (TakesClients(index, backend)) {
       state.replicas.push_back(index);
+    } else if (backend.is_retired && backend.clients == 0) {
+      state.drained.push_back(index);
     }
   }
   return state;

@@ -48,12 +48,16 @@ struct EndpointState {
   uint32_t fallbacks = 0;    // those of them that are readers
   uint32_t draining = 0;     // sessions of withdrawn replicas
   Duration unused_for = {};  // kPausing: how long it has had no client, across objections
+  uint32_t readers = 0;      // clients of the reader address that wait, fell back or use a replica
+  std::vector<int> drained = {};       // retired replicas without a client
+  std::map<int, uint32_t> loads = {};  // of each backend; Endpoint fills it from its LoadMeters
   // Since the start.
   uint64_t accepted = 0;
   uint64_t held = 0;  // found no backend on arrival
   uint64_t refused = 0;
   uint64_t timed_out = 0;
   uint64_t wakes = 0;
+  uint64_t accepted_readers = 0;
 };
 
 class Router {
@@ -91,6 +95,11 @@ class Router {
   // It gets no new client. A replica's sessions are closed after the drain timeout. The writer's stay.
   void Withdraw(int index);
   void Remove(int index);  // withdraws it, and closes its sessions at once
+  // A retired replica gets no new client, and keeps its sessions. A new offer is not retired.
+  void SetRetired(int index, bool is_retired);
+  // While no replica is wanted, a reader begins the wait for one anew. Those that then go to the writer
+  // stay there, because closing them would fail queries although nothing is broken.
+  void SetScaledToZero(bool is_zero) { is_scaled_to_zero_ = is_zero; }
   void SetDrainTimeout(Duration timeout) { drain_timeout_ = timeout; }
   // Replicas start after their primary, and a session never moves. So for this long after a writer is
   // offered or the last replica is withdrawn, readers wait for a replica instead of going to the writer.
@@ -122,6 +131,7 @@ class Router {
     uint32_t connecting = 0;
     // Set from a failed connect to the next success. Only one client tries meanwhile.
     std::optional<Instant> retry_at = {};
+    bool is_retired = false;
   };
   struct Target {
     int index = kWriterIndex;
@@ -134,10 +144,11 @@ class Router {
     Target target = {};  // unless it is waiting
     Instant connect_by = {};
     bool was_held = false;
+    bool may_stay_on_writer = false;
   };
 
   Backend* Find(const Target& target);  // null if it was withdrawn or replaced
-  bool IsCurrent(int index, const Backend& backend) const;
+  bool TakesClients(int index, const Backend& backend) const;
   std::optional<int> Choose(Route route, Instant now) const;
   void Detach(Pending& client);
   void TrackReplicas(Instant now);
@@ -159,6 +170,8 @@ class Router {
   bool had_replica_ = false;              // at the last Step
   std::optional<Instant> replica_since_;  // while one accepts connections
   std::set<ClientId> fallbacks_;          // the sessions of readers on the writer
+  bool is_scaled_to_zero_ = false;
+  bool is_cold_ = false;  // no replica has taken clients since it was scaled to zero
   std::array<size_t, 2> pending_by_route_{};
   uint64_t generation_ = 0;
   uint64_t offers_ = 0;

@@ -50,6 +50,15 @@ ConnectionSet::ConnectionSet(SharedPoller& poller, EndpointOptions options)
 
 ConnectionSet::~ConnectionSet() { poller_.waiting -= counted_waiting_; }
 
+EndpointState ConnectionSet::State(Instant now) const {
+  EndpointState state = router_.state();
+  for (const auto& [index, target] : backends_) {
+    const auto meter = meters_.find(index);
+    state.loads[index] = meter == meters_.end() ? 0 : meter->second.Load(now);
+  }
+  return state;
+}
+
 Router& ConnectionSet::MutableRouter() {
   needs_step_ = true;
   return router_;
@@ -119,9 +128,12 @@ void ConnectionSet::Accept(Route route, Instant now) {
 
 void ConnectionSet::Close(ClientId id) {
   MutableRouter().Leave(id);
-  // The backend may be paused, and still hold the socket.
-  if (const auto found = clients_.find(id); found != clients_.end() && found->second.is_handed_over)
-    shutdown(found->second.front->socket().fd(), SHUT_RDWR);
+  if (const auto found = clients_.find(id); found != clients_.end()) {
+    Client& client = found->second;
+    SetHasQuery(client, false);
+    // The backend may be paused, and still hold the socket.
+    if (client.is_handed_over) shutdown(client.front->socket().fd(), SHUT_RDWR);
+  }
   clients_.erase(id);
   lingering_.erase(id);
 }
@@ -240,6 +252,12 @@ void ConnectionSet::CopyCancelRequest(ClientId id, Client& client, std::string_v
   }
 }
 
+void ConnectionSet::SetHasQuery(Client& client, bool has_query) {
+  if (std::exchange(client.has_query, has_query) == has_query) return;
+  LoadMeter& meter = meters_[client.index];
+  has_query ? meter.BeginQuery(now_) : meter.EndQuery(now_);
+}
+
 void ConnectionSet::Pump(ClientId id, Client& client, bool is_front, uint32_t events) {
   const Socket& socket = (is_front ? client.front : client.back)->socket();
   const Socket& other = (is_front ? client.back : client.front)->socket();
@@ -248,6 +266,7 @@ void ConnectionSet::Pump(ClientId id, Client& client, bool is_front, uint32_t ev
   if ((events & (kWritable | kBroken)) != 0 && to.wants_write()) to.Flush(socket);
   if ((events & (kReadable | kBroken)) == 0 || !from.wants_read()) return;
   const std::string_view chunk = from.Copy(socket, other, poller_.scratch);
+  if (!chunk.empty()) SetHasQuery(client, is_front);
   if (is_front) CopyCancelRequest(id, client, chunk);
 }
 
@@ -255,6 +274,7 @@ void ConnectionSet::Settle(ClientId id, Client& client, Instant now) {
   Stream& up = client.up;
   Stream& down = client.down;
   const bool is_cancelling = !client.cancel_copies.empty();
+  if (up.has_ended()) SetHasQuery(client, false);  // its last message was a goodbye
   up.PassEnd(client.back->socket());
   if (!is_cancelling) down.PassEnd(client.front->socket());
   const bool is_over = up.was_reset() || down.was_reset() || (up.has_ended() && down.has_ended());
@@ -266,6 +286,7 @@ void ConnectionSet::Settle(ClientId id, Client& client, Instant now) {
 }
 
 void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Instant now) {
+  now_ = now;
   if (id == 0) {
     const auto& writer = listeners_.front().polled;
     return Accept(writer && writer->tag() == tag ? Route::kWriter : Route::kReader, now);
@@ -303,6 +324,7 @@ bool ConnectionSet::WriterFollowsAnother() {
 }
 
 Instant ConnectionSet::Advance(Instant now) {
+  now_ = now;
   CollectChecks();
   Instant next = Instant::Never();
   for (auto at = lingering_.begin(); at != lingering_.end();) {

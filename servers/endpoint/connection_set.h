@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "servers/core/load_meter.h"
 #include "servers/core/router.h"
 #include "servers/endpoint/cancel_request.h"
 #include "servers/endpoint/forwarder.h"
@@ -71,7 +72,7 @@ class ConnectionSet {
   ConnectionSet(SharedPoller& poller, EndpointOptions options);
   ~ConnectionSet();
 
-  const Router& router() const { return router_; }
+  EndpointState State(Instant now) const;
   Router& MutableRouter();
   // Nothing unless the route listens on this address.
   std::optional<int> PortAt(Route route, const std::string& address) const;
@@ -101,6 +102,7 @@ class ConnectionSet {
     std::optional<PolledSocket> back;
     bool is_forwarded = false;
     bool is_handed_over = false;  // `back` is then the link
+    bool has_query = false;       // it has sent bytes since its backend last did
     Stream up;
     Stream down;
     CancelRequestReader cancel;
@@ -123,6 +125,7 @@ class ConnectionSet {
   void CollectChecks();
   void HandleHangUp(ClientId id, Client& client, uint32_t events);
   void Pump(ClientId id, Client& client, bool is_front, uint32_t events);
+  void SetHasQuery(Client& client, bool has_query);
   void CopyCancelRequest(ClientId id, Client& client, std::string_view chunk);
   void Settle(ClientId id, Client& client, Instant now);
   void Close(ClientId id);
@@ -136,6 +139,8 @@ class ConnectionSet {
   size_t counted_waiting_ = 0;  // our part of SharedPoller::waiting
   std::array<Listener, 2> listeners_;
   std::map<int, ResolvedBackend> backends_;
+  std::map<int, LoadMeter> meters_;  // by index
+  Instant now_;                      // of the last event or Advance
   ClientId last_client_ = 0;
   std::unordered_map<ClientId, Client> clients_;
   std::map<ClientId, Instant> lingering_;  // their backend has closed; with the time to give up

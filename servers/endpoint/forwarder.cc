@@ -60,12 +60,12 @@ class ForwarderLoop {
     if (connections.Advance(Now()) < due_) poller_.Interrupt();
   }
 
- private:
   static Instant Now() {
     return Instant(
         std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
   }
 
+ private:
   // Only endpoints with events are advanced, so that paused volumes cost a busy one nothing.
   void Handle(std::span<const epoll_event> events, Instant now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
@@ -181,6 +181,14 @@ void Endpoint::Remove(int index) {
   });
 }
 
+void Endpoint::SetRetired(int index, bool is_retired) {
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetRetired(index, is_retired); });
+}
+
+void Endpoint::SetScaledToZero(bool is_zero) {
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetScaledToZero(is_zero); });
+}
+
 void Endpoint::SetReplicaWait(Duration wait) {
   loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetReplicaWait(wait); });
 }
@@ -213,7 +221,7 @@ void Endpoint::NoteObjection() {
 }
 
 EndpointState Endpoint::state() const {
-  return loop_.Read(id_, [](const ConnectionSet& all) { return all.router().state(); });
+  return loop_.Read(id_, [](const ConnectionSet& all) { return all.State(ForwarderLoop::Now()); });
 }
 
 }  // namespace hexad::endpoint

@@ -86,6 +86,8 @@ class Endpoint {
   absl::Status Offer(const Backend& backend);
   void Withdraw(int index);
   void Remove(int index);
+  void SetRetired(int index, bool is_retired);
+  void SetScaledToZero(bool is_zero);
   void SetDrainTimeout(Duration timeout);
   void SetReplicaWait(Duration wait);
   void RequireGeneration(uint64_t generation);

@@ -53,6 +53,48 @@ TEST(EndpointRouter, ReadersLeaveTheWriterOnceAReplicaIsBack) {
   router.CheckInvariants();
 }
 
+TEST(EndpointRouter, ARetiredReplicaKeepsItsSessionAndGetsNoOther) {
+  Router router({});
+  const Instant now;
+  router.Offer(2, 0);
+  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
+  EXPECT_EQ(router.Step(now).at(0).backend, 2);
+  router.SetRetired(2, true);  // while that client connects
+  router.Connected(1);
+  EXPECT_EQ(router.Step(now).at(0).kind, Router::Effect::Kind::kForward);
+  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
+  EXPECT_TRUE(router.Step(now).empty());
+  EXPECT_TRUE(router.state().drained.empty());
+  router.Leave(1);
+  EXPECT_EQ(router.state().drained, std::vector<int>{2});
+  router.SetRetired(2, false);
+  EXPECT_EQ(router.Step(now).at(0).backend, 2);
+  router.CheckInvariants();
+}
+
+TEST(EndpointRouter, AtZeroAReaderWaitsForAReplicaAndThenStaysOnTheWriter) {
+  constexpr Duration kWait = Duration::Seconds(3);
+  Router router({});
+  router.SetReplicaWait(kWait);
+  router.SetScaledToZero(true);
+  router.Offer(kWriterIndex, 1);
+  router.Step(Instant());
+  Instant now = Instant() + Duration::Seconds(600);
+  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
+  EXPECT_TRUE(router.Step(now).empty());
+  EXPECT_EQ(router.state().readers, 1U);
+  router.SetScaledToZero(false);
+  now = now + kWait;
+  EXPECT_EQ(router.Step(now).at(0).backend, kWriterIndex);
+  router.Connected(1);
+  router.Step(now);
+  EXPECT_EQ(router.state().readers, 1U);
+  router.Offer(1, 1);
+  router.Step(now);
+  EXPECT_TRUE(router.Step(now + Router::kFallbackGrace).empty());
+  EXPECT_EQ(router.state().writer_sessions, 1U);
+}
+
 TEST(EndpointRouter, TheTimeWithoutAClientAddsUpAcrossObjections) {
   constexpr Duration kIdle = Duration::Seconds(5);
   Router router({});
