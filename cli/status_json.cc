@@ -234,6 +234,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterStatus& 
       {"mounted_at", TextOrNull(volume.mounted_at)},
       {"reader_address", TextOrNull(volume.reader_address)},
       {"replicas", ReplicasJson(volume)},
+      {"replica_scaling", ScalingJson(volume)},
       {"server_problems", ServerProblemsJson(volume.server_status)},
       {"server", volume.server.empty() ? Json(nullptr) : ServerJson(volume)}};
 }

@@ -24,6 +24,7 @@ void EncodeEndpointSpec(const EndpointSpec& spec, v1::ServerValue::Endpoint& wir
   wire.set_pooled_reader_port(spec.pooled_reader_port);
   wire.set_replica_port(spec.replica_port);
   if (spec.pool_size != EndpointSpec().pool_size) wire.set_pool_size(spec.pool_size);
+  wire.set_elastic_replicas(spec.elastic_replicas);
 }
 
 EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
@@ -36,7 +37,8 @@ EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
           .pooled_port = wire.pooled_port(),
           .pooled_reader_port = wire.pooled_reader_port(),
           .replica_port = wire.replica_port(),
-          .pool_size = wire.pool_size() == 0 ? EndpointSpec().pool_size : wire.pool_size()};
+          .pool_size = wire.pool_size() == 0 ? EndpointSpec().pool_size : wire.pool_size(),
+          .elastic_replicas = wire.elastic_replicas()};
 }
 
 void EncodeShardSpec(const ShardSpec& spec, v1::ServerValue::Shard& wire) {
@@ -143,7 +145,8 @@ bool EndpointSpec::IsValid() const {
          pause_after_ms <= kYearMs && max_lag_ms > 0 && max_lag_ms <= kYearMs &&
          is_port(server_port, exists()) && is_port(reader_port, replicas > 0) &&
          is_port(pooled_port, pool) && is_port(pooled_reader_port, pool && replicas > 0) &&
-         is_port(replica_port, false) && pool_size > 0 && pool_size <= kMaxPoolSize;
+         is_port(replica_port, false) && pool_size > 0 && pool_size <= kMaxPoolSize &&
+         elastic_replicas >= 0 && elastic_replicas <= replicas;
 }
 
 bool ShardSpec::IsValid() const {

@@ -29,6 +29,7 @@ void EndpointSpecFields(process::JsonValue json, control::EndpointSpec& spec) {
   json.Field("pooled_port", spec.pooled_port);
   json.Field("pooled_reader_port", spec.pooled_reader_port);
   json.OmittedIf(spec.pool_size == control::EndpointSpec().pool_size, "pool_size", spec.pool_size);
+  json.OmittedIf(spec.elastic_replicas == 0, "elastic_replicas", spec.elastic_replicas);
 }
 
 void UpgradeSpecFields(process::JsonValue json, control::UpgradeSpec& spec) {

@@ -10,6 +10,7 @@
 #include "launcher/server_files.h"
 #include "process/messages/explain.h"
 #include "process/status_macros.h"
+#include "proto/release.h"
 #include "servers/commands/server_request.h"
 
 namespace hexad::launcher {
@@ -104,6 +105,15 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
 absl::Status EnsureServerVolume(const Launcher& launcher, compute::Cluster& cluster,
                                 const std::string& name, control::ServerSpec& before,
                                 control::ServerSpec& after) {
+  if (after.endpoint.elastic_replicas > 0 && before.endpoint.elastic_replicas == 0) {
+    const uint32_t level = cluster.Condition().level;
+    if (level == 0) return absl::UnavailableError("no node responds");
+    if (level < proto::kReplicaRangeLevel) {
+      return process::Failed(absl::StatusCode::kFailedPrecondition,
+                             {"a range of replicas needs the cluster's upgrade to be finished", "",
+                              process::Command({"upgrade", "--finish"})});
+    }
+  }
   compute::CreateOptions pages;
   pages.page_size = servers::kServerPageSize;
   RETURN_IF_ERROR(EnsureVolume(launcher, cluster, name, pages));

@@ -29,7 +29,8 @@ compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options = {});
 
-// Likewise with a server's page size, and then calls BindServer.
+// Likewise with a server's page size, and then calls BindServer. It refuses settings that need a
+// higher level than the cluster's.
 absl::Status EnsureServerVolume(const Launcher& launcher, compute::Cluster& cluster,
                                 const std::string& name, control::ServerSpec& before,
                                 control::ServerSpec& after);

@@ -16,6 +16,8 @@ namespace hexad::proto {
 inline constexpr uint32_t kRegisterCompactionLevel = 4;
 // An older compute would write to a snapshot, and drop the clone that a name is about to move to.
 inline constexpr uint32_t kSnapshotLevel = 4;
+// An older release would run the maximum of a range of replicas, and forget the minimum.
+inline constexpr uint32_t kReplicaRangeLevel = 4;
 
 struct Release {
   const char* version;

@@ -1,5 +1,7 @@
 #include "cli/replicas/endpoint_flags.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "cli/target.h"
 #include "process/messages/explain.h"
@@ -17,14 +19,25 @@ absl::StatusOr<int64_t> ParsePeriodFlag(const std::string& flag, const std::stri
        flag == "--pause-after" ? "--pause-after 5m, or never" : flag + " 30s"});
 }
 
+// The minimum and maximum of "N" or "MIN..MAX".
+std::optional<std::pair<int, int>> ParseReplicaRange(const std::string& text) {
+  const size_t dots = text.find("..");
+  int min = 0;
+  int max = 0;
+  const bool is_valid =
+      CLI::detail::lexical_cast(text.substr(0, dots), min) &&
+      CLI::detail::lexical_cast(dots == std::string::npos ? text : text.substr(dots + 2), max) &&
+      0 <= min && min <= max && max <= control::kMaxReplicas;
+  return is_valid ? std::optional(std::pair(min, max)) : std::nullopt;
+}
+
 }  // namespace
 
 void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& flags) {
-  CLI::Option* replicas =
-      verb.add_option("--replicas", flags.replicas,
-                      "Read replicas behind one reader address; saved for later starts")
-          ->type_name("N")
-          ->check(CLI::Range(0, control::kMaxReplicas));
+  CLI::Option* replicas = verb.add_option("--replicas", flags.replicas,
+                                          "Read replicas behind one reader address; a range "
+                                          "follows the load; saved for later starts")
+                              ->type_name("N|MIN..MAX");
   CLI::Option* max_lag =
       verb.add_option("--max-lag", flags.max_lag,
                       "Send no clients to a replica that lags more (default: 30s)")
@@ -52,8 +65,18 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
 }
 
 absl::StatusOr<servers::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags) {
-  servers::EndpointChange change{
-      .replicas = flags.replicas, .pool = flags.pool, .pool_size = flags.pool_size};
+  servers::EndpointChange change{.pool = flags.pool, .pool_size = flags.pool_size};
+  if (flags.replicas) {
+    const auto range = ParseReplicaRange(*flags.replicas);
+    if (!range) {
+      return process::WrongUsage(
+          {"--replicas cannot be " + *flags.replicas,
+           absl::StrCat("it must be a number or a rising range, from 0 to ", control::kMaxReplicas),
+           "--replicas 2, or --replicas 0..4"});
+    }
+    change.replicas = range->second;
+    change.elastic_replicas = range->second - range->first;
+  }
   if (flags.pause_after == "never") {
     change.pause_after_ms = 0;
   } else if (flags.pause_after) {
@@ -71,6 +94,7 @@ nlohmann::ordered_json EndpointSettingsJson(const control::EndpointSpec& spec,
                                             const std::string& host) {
   using Json = nlohmann::ordered_json;
   return {{"replicas", spec.replicas},
+          {"min_replicas", spec.min_replicas()},
           {"reader_address",
            spec.replicas > 0 ? Json(absl::StrCat(host, ":", spec.reader_port)) : Json()},
           {"pool", spec.pool},

@@ -12,7 +12,7 @@
 namespace hexad::cli {
 
 struct EndpointFlags {
-  std::optional<int> replicas;
+  std::optional<std::string> replicas;  // N or MIN..MAX
   std::optional<bool> pool;
   std::optional<std::string> pause_after;
   std::optional<std::string> max_lag;

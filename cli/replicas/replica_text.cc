@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "cli/table.h"
@@ -71,10 +72,26 @@ std::string ReplicaSummary(const control::VolumePicture& volume) {
                       others.empty() ? "" : "; ", absl::StrJoin(others, ", "), ".");
 }
 
+std::vector<std::string> ScalingLines(const control::VolumePicture& volume) {
+  if (!volume.replica_scaling) return {};
+  const control::ReplicaScaling& scaling = *volume.replica_scaling;
+  std::vector<std::string> lines = {
+      absl::StrCat(Count(scaling.wanted, "replica"), " for this load, in a range of ", scaling.min,
+                   " to ", scaling.max, scaling.wanted == 0 ? "; a reader starts one" : "")};
+  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  for (const control::ScalingDecision& decision : scaling.decisions) {
+    const auto age_ms = static_cast<uint64_t>(std::max<int64_t>(now_ms - decision.time_ms, 0));
+    lines.push_back(absl::StrCat(Roughly(age_ms), " ago: ", DescribeDecision(decision)));
+  }
+  return lines;
+}
+
 void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostream& out) {
   if (const std::string summary = EndpointSummary(volume); !summary.empty()) {
     out << "  Endpoint: " << summary << ".\n";
   }
+  if (const std::vector<std::string> lines = ScalingLines(volume); !lines.empty())
+    out << "  Scaling: " << absl::StrJoin(lines, ".\n    ") << ".\n";
   if (volume.replicas.empty()) return;
   Table table({{"REPLICA"},
                {"AZ"},
@@ -111,6 +128,22 @@ nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {
                         {"problem", problem}});
   }
   return replicas;
+}
+
+nlohmann::ordered_json ScalingJson(const control::VolumePicture& volume) {
+  if (!volume.replica_scaling) return nullptr;
+  const control::ReplicaScaling& scaling = *volume.replica_scaling;
+  auto decisions = nlohmann::ordered_json::array();
+  for (const control::ScalingDecision& decision : scaling.decisions) {
+    decisions.push_back({{"time_ms", decision.time_ms},
+                         {"replicas", decision.replicas},
+                         {"cause", NameOf(decision.cause)},
+                         {"reason", DescribeDecision(decision)}});
+  }
+  return {{"min", scaling.min},
+          {"max", scaling.max},
+          {"wanted", scaling.wanted},
+          {"decisions", decisions}};
 }
 
 nlohmann::ordered_json EndpointJson(const control::ServerStatus& server) {

@@ -35,8 +35,11 @@ Effects EffectsOfRestart(const control::ServerSpec& spec) {
   Effects effects = {
       absl::StrCat("end the sessions and open transactions of ", spec.engine,
                    ", and discard the settings and tables that it has only in memory")};
-  if (spec.endpoint.replicas > 0)
+  if (spec.endpoint.elastic_replicas > 0) {
+    effects.emplace_back("restart its replicas");
+  } else if (spec.endpoint.replicas > 0) {
     effects.push_back("restart its " + Count(spec.endpoint.replicas, "replica"));
+  }
   return effects;
 }
 

@@ -23,7 +23,10 @@ void PrintLocalServer(const servers::RunningServer& server) {
   const control::EndpointSpec& endpoint = server.spec.endpoint;
   if (endpoint.replicas > 0) {
     std::cout << "writer   " << server.address << "\nreaders  127.0.0.1:" << endpoint.reader_port
-              << "   " << Count(endpoint.replicas, "replica") << "\n";
+              << "   "
+              << (endpoint.elastic_replicas > 0 ? absl::StrCat(endpoint.min_replicas(), " to ")
+                                                : "")
+              << Count(endpoint.replicas, "replica") << "\n";
   }
   if (endpoint.pause_after_ms > 0)
     std::cout << volume << " at " << server.address << " pauses when idle; a connection wakes it\n";

@@ -11,10 +11,11 @@
 
 namespace hexad::control {
 
-enum class ReplicaState : uint8_t { kDown, kStarting, kLagging, kStreaming, kPaused };
+// kRetiring streams too, but gets no new clients, and stops when its last session ends.
+enum class ReplicaState : uint8_t { kDown, kStarting, kLagging, kStreaming, kPaused, kRetiring };
 
 inline const char* NameOf(ReplicaState state) {
-  constexpr std::array kNames = {"down", "starting", "lagging", "streaming", "paused"};
+  constexpr std::array kNames = {"down", "starting", "lagging", "streaming", "paused", "retiring"};
   return kNames.at(static_cast<size_t>(state));
 }
 
@@ -31,6 +32,10 @@ struct ReplicaStatus {
   process::Problem problem = {};  // why it serves no reads, unless that is intended
   std::optional<uint64_t> restarts = {};
   std::optional<uint64_t> base_moves = {};
+
+  bool streams() const {
+    return state == ReplicaState::kStreaming || state == ReplicaState::kRetiring;
+  }
 };
 
 }  // namespace hexad::control

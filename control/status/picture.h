@@ -24,6 +24,7 @@
 #include "control/injected_faults.h"
 #include "control/jobs/job.h"
 #include "control/processes.h"
+#include "control/servers/replica_scaling.h"
 #include "control/servers/replica_status.h"
 #include "control/servers/server_spec.h"
 #include "control/servers/server_state.h"
@@ -273,7 +274,8 @@ struct VolumePicture {
   std::optional<proto::Caller> mount = {};      // its writer, if that is a mount that responds
   std::optional<quorum::VolumeRole> role = {};  // nothing: not known
   std::vector<ReplicaStatus> replicas = {};
-  std::string reader_address = {};  // that leads to the replicas; empty: none
+  std::string reader_address = {};                     // that leads to the replicas; empty: none
+  std::optional<ReplicaScaling> replica_scaling = {};  // nothing: their number is fixed
   compute::VolumePolicy policy = {};
   std::optional<TablesPicture> tables = {};
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "control/status/picture.h"
@@ -23,7 +24,19 @@ absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
 std::optional<servers::ReplicaReport> LoadReplicaReport(const ClusterDir& dir,
                                                         const ReplicaId& replica);
 
-// Fills `replicas` and `reader_address`. REQUIRES: AddServerStatus has filled the rest.
+// The endpoint process writes it, and each replica's supervisor follows it. Saving nothing deletes it.
+absl::Status SaveScaling(const ClusterDir& dir, const std::string& volume,
+                         const std::optional<control::ReplicaScaling>& scaling);
+// Nothing for a fixed number of replicas. A missing or damaged file stands for the minimum.
+std::optional<control::ReplicaScaling> LoadScaling(const ClusterDir& dir,
+                                                   const servers::SavedServer& server);
+int WantedReplicas(const ClusterDir& dir, const servers::SavedServer& server);
+
+// Of those that are wanted or still retiring. REQUIRES: the server is neither stopped nor paused.
+std::vector<control::ReplicaStatus> LoadReplicaStatuses(const ClusterDir& dir,
+                                                        const servers::SavedServer& server);
+
+// Fills `replicas`, `replica_scaling` and `reader_address`. REQUIRES: AddServerStatus has filled the rest.
 void AddReplicaStatus(const ClusterDir& dir, control::VolumePicture& volume);
 
 }  // namespace hexad::launcher

@@ -12,6 +12,7 @@ EndpointChange ChangeFromDefaults(const control::EndpointSpec& other, EndpointCh
     if (!setting && value != unset) setting = value;
   };
   const control::EndpointSpec defaults;
+  if (!change.replicas) change.elastic_replicas = other.elastic_replicas;
   inherit(change.replicas, other.replicas, defaults.replicas);
   inherit(change.pool, other.pool, defaults.pool);
   inherit(change.pause_after_ms, other.pause_after_ms, defaults.pause_after_ms);
@@ -23,6 +24,7 @@ EndpointChange ChangeFromDefaults(const control::EndpointSpec& other, EndpointCh
 absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec) {
   control::EndpointSpec& endpoint = spec.endpoint;
   endpoint.replicas = change.replicas.value_or(endpoint.replicas);
+  if (change.replicas) endpoint.elastic_replicas = change.elastic_replicas;
   endpoint.pool = change.pool.value_or(endpoint.pool);
   endpoint.pause_after_ms = change.pause_after_ms.value_or(endpoint.pause_after_ms);
   endpoint.max_lag_ms = change.max_lag_ms.value_or(endpoint.max_lag_ms);

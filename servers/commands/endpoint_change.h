@@ -17,6 +17,7 @@ struct EndpointChange {
   std::optional<int64_t> pause_after_ms = {};
   std::optional<int64_t> max_lag_ms = {};
   std::optional<int> pool_size = {};
+  int elastic_replicas = 0;  // counts only with `replicas`
 };
 
 // What gives a new server the settings `other`, except for those in `change`.

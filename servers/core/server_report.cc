@@ -33,6 +33,17 @@ const ServerReport* ActiveCandidateOf(const std::vector<ServerReport>& reports,
   return active;
 }
 
+std::optional<control::ReplicaScaling> ScalingOnHosts(const std::vector<ServerReport>& reports,
+                                                      const control::EndpointSpec& spec) {
+  const ServerReport* const active = ActiveCandidateOf(reports);
+  std::optional<control::ReplicaScaling> heard;
+  for (const ServerReport& one : reports) {
+    if (one.endpoint && one.endpoint->scaling && (!heard || &one == active))
+      heard = one.endpoint->scaling;
+  }
+  return control::ScalingWithin(spec, heard);
+}
+
 bool StandsBy(const ServerReport& report, const control::ServerSpec& spec) {
   return report.phase == ServerPhase::kStandby ||
          (report.phase == ServerPhase::kIdle && spec.endpoint.pause_after_ms > 0);

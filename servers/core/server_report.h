@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "control/servers/replica_scaling.h"
 #include "control/servers/replica_status.h"
 #include "control/servers/server_spec.h"
 #include "process/messages/problem.h"
@@ -43,6 +44,9 @@ struct CandidateEndpoint {
   uint32_t waiting = 0;
   uint32_t waited = 0;    // the most that waited at once when it last had no server
   uint32_t replicas = 0;  // that get its readers
+  // Only with a range of replicas.
+  std::optional<control::ReplicaScaling> scaling = {};  // the active host's, as last heard
+  bool wants_replica = false;                           // it has readers, and no replica for them
 };
 
 // A host runs at most one.
@@ -52,6 +56,7 @@ struct CandidateReplica {
   control::ReplicaStatus status = {};  // without name and address
   bool is_used = false;                // it had a client in the last seconds
   bool has_failed = false;             // just now, and waiting will not help
+  uint32_t load = 0;                   // only with a range of replicas
 
   bool serves() const { return status.state == control::ReplicaState::kStreaming; }
 };
@@ -122,6 +127,10 @@ struct ServerReport {
 // has been fenced, and does not know it yet.
 const ServerReport* ActiveCandidateOf(const std::vector<ServerReport>& reports,
                                       uint32_t min_epoch = 0);
+
+// The active host's, or else the last that any has heard. Nothing for a fixed number of replicas.
+std::optional<control::ReplicaScaling> ScalingOnHosts(const std::vector<ServerReport>& reports,
+                                                      const control::EndpointSpec& spec);
 
 // A host stands by without a mount if the server may pause. It need not be fit.
 bool StandsBy(const ServerReport& report, const control::ServerSpec& spec);

@@ -16,12 +16,13 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Problem, what, why, next)
 
 namespace hexad::endpoint {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackendOffer, index, generation, port, pids)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackendOffer, index, generation, port, pids,
+                                                is_retired)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EndpointRequest, kind, volume, offer)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(EndpointReport, is_known, generation, activity,
                                                 writer_generation, replicas, clients, waiting,
                                                 draining, held, waited, aborted, is_pooling,
-                                                is_listening, problem, metrics, objection)
+                                                is_listening, problem, metrics, objection, drained)
 
 namespace {
 

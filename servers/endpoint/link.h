@@ -19,6 +19,7 @@ struct BackendOffer {
   uint64_t generation = 0;     // the ServerSpec::run_generation() that it was started with
   int port = 0;                // on 127.0.0.1
   std::vector<int> pids = {};  // it gets no client once one of these is dying
+  bool is_retired = false;     // the replica wants no new clients, and keeps its sessions
 
   bool operator==(const BackendOffer&) const = default;
 };
@@ -51,6 +52,7 @@ struct EndpointReport {
   process::Problem problem = {};    // why it cannot listen, wake or pause
   std::string metrics = {};         // HOST:PORT
   process::Problem objection = {};  // why the server stayed awake when it was last idle
+  std::vector<int> drained = {};    // retired replicas without a client, which may stop
 };
 
 std::string EncodeEndpointRequest(const EndpointRequest& request);

@@ -342,7 +342,10 @@ class HostSite final : public ServerSite {
     // The read carries the report. After a takeover it also shows whether our spec is still current.
     if (report.endpoint)
       report.endpoint->clients = report.endpoint->waiting = 0;  // these can wait for the next read
-    if (report.replica) report.replica->status = {.state = report.replica->status.state};
+    if (report.replica) {
+      report.replica->status = {.state = report.replica->status.state};
+      report.replica->load = 0;
+    }
     const std::string state = EncodeCandidate(report);
     if (std::exchange(refreshed_for_, state) != state) watch_.Refresh();
   }

@@ -207,6 +207,7 @@ bool HostEndpoint::StepReaders(const control::ServerSpec& spec, const OwnServer&
   if (own.is_exiting) {
     readers_.StopReplica();
   } else {
+    readers_.StepScaling(spec.endpoint, hosts);
     readers_.StepReplica(spec, own.spec_asked_at, hosts, *forwarder_);
   }
   endpoint_->SetReplicaWait(Duration::Seconds(spec.endpoint.replicas > 0 ? 3 : 0));
@@ -310,6 +311,8 @@ void HostEndpoint::Report(const HostRouter::Decision& decision, bool may_pause) 
   if (wakes && may_pause) ++wakes_;
   report_.wants_server = decision.wants_server;
   report_.replicas = static_cast<uint32_t>(state.replicas.size());
+  report_.scaling = readers_.scaling();
+  report_.wants_replica = report_.scaling && state.replicas.empty() && state.readers > 0;
   report_.clients = state.clients;
   report_.waiting = has_pool_ ? pools_.state().waiting : state.waiting;
   if (!upstream_) report_.waited = std::max(report_.waited, report_.waiting);

@@ -143,7 +143,7 @@ void HostReplica::Withdraw(bool is_planned) {
 
 void HostReplica::Publish(const ReplicaReport& report, const absl::Status& admitted) {
   const process::Millis now = MonotonicMillis();
-  const endpoint::EndpointState gate = gate_.state();
+  endpoint::EndpointState gate = gate_.state();
   if (std::exchange(accepted_, gate.accepted) != gate.accepted || gate.clients > 0)
     used_until_ = now + kReplicaNewsShownFor;
   control::ReplicaStatus status =
@@ -159,7 +159,8 @@ void HostReplica::Publish(const ReplicaReport& report, const absl::Status& admit
     has_failed = !absl::IsUnavailable(admitted);
   }
   const absl::MutexLock lock(&mutex_);
-  report_ = {target_.index, target_.epoch, std::move(status), now < used_until_, has_failed};
+  report_ = {target_.index,     target_.epoch, std::move(status),
+             now < used_until_, has_failed,    gate.loads[endpoint::kWriterIndex]};
 }
 
 }  // namespace hexad::servers

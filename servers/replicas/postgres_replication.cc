@@ -218,6 +218,11 @@ std::unique_ptr<Replication> ReplicatePostgres(ReplicationOptions options) {
   return std::make_unique<PostgresReplication>(std::move(options));
 }
 
+absl::Status DropSlotsOfReplica(const PrimaryAccess& primary, int index) {
+  PostgresSession session(primary);
+  return DropReplicaSlots(session, absl::StrCat("slot_name ~ '^hexad_replica_", index, "_[ab]$'"));
+}
+
 absl::Status DropSurplusSlots(const PrimaryAccess& primary, int count) {
   PostgresSession session(primary);
   return DropReplicaSlots(

@@ -13,8 +13,7 @@ void AddReplicaSamples(const std::string& volume, const control::ReplicaStatus& 
                        {{"volume", volume}, {"replica", status.name}},
                        static_cast<double>(*value) * unit, families);
   };
-  add("serving", "1 if it is streaming within --max-lag",
-      status.state == control::ReplicaState::kStreaming ? 1 : 0);
+  add("serving", "1 if it is streaming within --max-lag", status.streams() ? 1 : 0);
   add("lag_seconds", "It has every commit older than this", status.lag_us, 1e-6);
   add("base_age_seconds", "Age of the snapshot that it reads", status.base_age_ms, 1e-3);
   add("local_bytes", "Disk space of its overlay", status.local_bytes);

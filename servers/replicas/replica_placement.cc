@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 namespace hexad::servers {
 
@@ -30,6 +31,17 @@ int PlaceReplica(std::vector<ServerReport> hosts, const std::string& host, int r
     if (name == host) return index;
   }
   return 0;
+}
+
+int PlaceScaledReplica(std::vector<ServerReport> hosts, const std::string& host, int wanted) {
+  std::erase_if(hosts, [wanted](const ServerReport& one) {
+    return one.replica && one.replica->index > wanted;
+  });
+  for (ServerReport& one : hosts) {
+    if (one.is_active() && one.replica && one.replica->epoch == one.epoch)
+      one.phase = ServerPhase::kStandby;
+  }
+  return PlaceReplica(std::move(hosts), host, wanted);
 }
 
 }  // namespace hexad::servers

@@ -12,5 +12,8 @@ namespace hexad::servers {
 // The index of the replica that `host` should run, from 1; 0 for none. Standbys come before the
 // active host, and a replica stays where it is if it can.
 int PlaceReplica(std::vector<ServerReport> hosts, const std::string& host, int replicas);
+// The same for a number that follows the load, whose changes must close no session: a replica also
+// stays on the active host, and a retired one keeps its host from running another.
+int PlaceScaledReplica(std::vector<ServerReport> hosts, const std::string& host, int wanted);
 
 }  // namespace hexad::servers

@@ -74,5 +74,6 @@ PrimaryAccess WithRedisPassword(const ReplicationOptions& options);
 
 // Drops the slots of a PostgreSQL's replicas above `count`, which may have been unable to do so.
 absl::Status DropSurplusSlots(const PrimaryAccess& primary, int count);
+absl::Status DropSlotsOfReplica(const PrimaryAccess& primary, int index);
 
 }  // namespace hexad::servers

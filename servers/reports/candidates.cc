@@ -9,6 +9,7 @@
 #include "process/json/fields.h"
 #include "process/messages/host_commands.h"
 #include "servers/reports/manager_report.h"
+#include "servers/reports/scaling_fields.h"
 
 namespace hexad::servers {
 namespace {
@@ -44,19 +45,22 @@ void CandidateEndpointFields(process::JsonValue json, CandidateEndpoint& endpoin
   json.Field("waiting", endpoint.waiting, unsigned_or_zero);
   json.Field("waited", endpoint.waited, unsigned_or_zero);
   json.OmittedIf(endpoint.replicas == 0, "replicas", endpoint.replicas, unsigned_or_zero);
+  json.Optional("scaling", endpoint.scaling, ScalingFields);
+  json.OmittedIf(!endpoint.wants_replica, "wants_replica", endpoint.wants_replica);
 }
 
 void CandidateReplicaFields(process::JsonValue json, CandidateReplica& replica) {
   json.Field("index", replica.index, process::Unsigned(control::kMaxReplicas));
   json.RequireValid(replica.index > 0);
   json.Field("epoch", replica.epoch, process::Unsigned());
-  json.Field("state", replica.status.state, process::NamesUpTo(control::ReplicaState::kPaused));
+  json.Field("state", replica.status.state, process::NamesUpTo(control::ReplicaState::kRetiring));
   json.Optional("lag_us", replica.status.lag_us, process::Unsigned());
   json.Optional("base_age_ms", replica.status.base_age_ms, process::Unsigned());
   json.Optional("local_bytes", replica.status.local_bytes, process::Unsigned());
   json.Field("problem", replica.status.problem, CandidateProblem);
   json.Field("is_used", replica.is_used);
   json.Field("has_failed", replica.has_failed);
+  json.OmittedIf(replica.load == 0, "load", replica.load, process::Unsigned(UINT32_MAX));
 }
 
 void ServerNeedsFields(process::JsonValue json, ServerNeeds& needs) {

@@ -33,6 +33,8 @@ void AddReplicasOnHosts(const control::ServerSpec& spec,
   if (spec.stopped || spec.endpoint.replicas == 0) return;
   if (!candidates.empty())
     volume.reader_address = candidates.front().Address(spec.endpoint.reader_port);
+  volume.replica_scaling = ScalingOnHosts(candidates, spec.endpoint);
+  const int wanted = control::WantedReplicas(spec.endpoint, volume.replica_scaling);
   for (int index = 1; index <= spec.endpoint.replicas; ++index) {
     const std::string name = absl::StrCat(volume.name, ".", index);
     control::ReplicaStatus status{.state = is_paused ? control::ReplicaState::kPaused
@@ -47,6 +49,7 @@ void AddReplicasOnHosts(const control::ServerSpec& spec,
       status = one.replica->status;
       status.address = one.Address(spec.endpoint.replica_port);
     }
+    if (index > wanted && !status.streams()) continue;
     status.name = name;
     volume.replicas.push_back(std::move(status));
   }

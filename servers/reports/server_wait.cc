@@ -75,7 +75,8 @@ absl::StatusOr<int> AwaitHostReplicas(const control::Cluster& cluster, const std
     ASSIGN_OR_RETURN(std::vector<ServerReport> hosts, ListCandidates(cluster, volume));
     std::erase_if(hosts, [](const ServerReport& one) { return one.phase == ServerPhase::kFailed; });
     const ServerReport* active = ActiveCandidateOf(hosts);
-    count = std::min<size_t>(spec.endpoint.replicas, hosts.size());
+    const int wanted = control::WantedReplicas(spec.endpoint, ScalingOnHosts(hosts, spec.endpoint));
+    count = std::min<size_t>(wanted, hosts.size());
     bool is_done = active != nullptr;
     for (const ServerReport& one : hosts) {
       if (one.generation > spec.generation) return ChangedByAnotherCommand(volume);

@@ -107,7 +107,7 @@ foreach(group backup chaos cli dynamodb healing jobs mirror monitoring mounts se
 endforeach()
 hexad_test_runs(cluster.upgrades.levels_test next_release)
 # The TLS handshakes of their dozens of processes need both cores.
-hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test)
+hexad_runs_alone(cluster.servers.host_clones_test cluster.servers.host_features_test cluster.servers.scaling_test)
 set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
 set_tests_properties(cluster.servers.zone_away_test cluster.servers.postgres_crashes_test
                      PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour

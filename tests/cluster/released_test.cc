@@ -55,6 +55,8 @@ TEST(Released, AClusterOfFormat2OpensWhole) {
   for (const auto& node : nodes) {
     EXPECT_EQ(node.at("level"), 3) << "its first start raises it from level 1";
   }
+  EXPECT_THAT(folder.Run({"redis", "--replicas", "0..2"}).Said(),
+              testing::HasSubstr("upgrade --finish"));
 }
 
 // n7 has replaced n6 there, and n6 still has its vote.

@@ -6,8 +6,8 @@ import {mayAct, model, volumeNamed} from './model.js';
 import {drawOn} from './redraw.js';
 
 const KINDS = {server: 'Server', standby: 'Standby', readers: 'Readers', replica: 'Replica', backup: 'Backup',
-  mirror: 'Mirror', replication: 'Replication'};
-const HEALTHY = ['up', 'ready', 'streaming', 'running'];
+  mirror: 'Mirror', replication: 'Replication', scaling: 'Scaling'};
+const HEALTHY = ['up', 'ready', 'streaming', 'retiring', 'running'];
 const list = byId('service-rows');
 
 const cloneEngine = () => volumeNamed(model.hello.volume)?.clone_engine;

@@ -141,6 +141,8 @@ nlohmann::ordered_json ServiceRows(const control::VolumePicture& volume,
          .address = volume.reader_address,
          .detail = cli::ReplicaSummary(volume)});
   }
+  for (std::string& line : cli::ScalingLines(volume))
+    add({.kind = "scaling", .detail = std::move(line)});
   for (const control::ReplicaStatus& replica : volume.replicas) add(ReplicaRow(replica));
   bool has_backup = false;
   for (const control::JobStatus& job : jobs.all) {

@@ -43,9 +43,8 @@ void AddReplicaMetrics(const ClusterDir& dir, const std::string& volume,
                        metrics::MetricsServer::Families& families) {
   const auto server = LoadServer(dir, volume);
   if (!server.ok() || server->spec.stopped || IsPaused(dir, volume)) return;
-  for (ReplicaId id{volume, 1}; id.index <= server->spec.endpoint.replicas; ++id.index)
-    servers::AddReplicaSamples(
-        volume, servers::StatusOfReplica(id.name(), LoadReplicaReport(dir, id)), families);
+  for (const control::ReplicaStatus& status : LoadReplicaStatuses(dir, *server))
+    servers::AddReplicaSamples(volume, status, families);
 }
 
 constexpr int kEndpointTickMs = 250;

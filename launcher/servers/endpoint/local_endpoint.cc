@@ -8,9 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
+#include "launcher/replicas/replica_files.h"
 #include "launcher/servers/local_server.h"
 #include "process/log_line.h"
 #include "process/status_macros.h"
+#include "servers/replicas/step_scaler.h"
 #include "servers/supervisor_times.h"
 
 namespace hexad::launcher {
@@ -50,6 +52,7 @@ void LocalEndpoint::Open() {
   endpoint_.emplace(forwarder_, endpoint::EndpointOptions{.is_postgres = spec_.engine == "postgres",
                                                           .is_paused = is_paused,
                                                           .on_request = notify_});
+  scaling_ = saved_scaling_ = LoadScaling(dir, {volume_, spec_});
   // The last endpoint process ended during a pause or a wake.
   if (is_paused && !job_.valid() &&
       (!DescribeMount(dir, volume_).serves.empty() || !LoadReports(dir, volume_).empty())) {
@@ -89,7 +92,8 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
     pools_ = {};
     endpoint_.reset();
     offers_.clear();
-    return;
+    scaling_.reset();
+    return PublishScaling();
   }
   if (spec->generation != spec_.generation) objection_ = {};
   spec_ = *spec;
@@ -98,6 +102,8 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   endpoint_->RequireGeneration(spec_.run_generation());
   endpoint_->SetPauseAfter(Duration::Millis(settings.pause_after_ms));
   endpoint_->SetReplicaWait(settings.replicas > 0 ? kReplicaStartWait : Duration());
+  scaling_ = control::ScalingWithin(settings, scaling_);
+  PublishScaling();
   endpoint_->SetDrainTimeout(
       Duration::Millis(settings.pool ? servers::DrainTimeout(true).count() : 0));
   pools_.CloseSurplus(spec_);
@@ -131,6 +137,7 @@ void LocalEndpoint::Offer(LinkId link, const endpoint::BackendOffer& offer) {
                                                  .address = LoopbackAt(offer.port),
                                                  .pids = offer.pids});
   if (!offered.ok()) return EndpointLog(absl::StrCat(volume_, ": ", offered.message()));
+  if (offer.index != endpoint::kWriterIndex) endpoint_->SetRetired(offer.index, offer.is_retired);
   offers_[offer.index] = {link, servers::MonotonicMillis()};
 }
 
@@ -227,6 +234,7 @@ void LocalEndpoint::Step() {
   }
   const endpoint::EndpointState state = endpoint_->state();
   StepPools(state);
+  StepScaling(state);
   if (job_.valid()) return;
   if (state.activity == Activity::kPausing) StartPause();
   if (state.activity == Activity::kWaking && now >= retry_at_) StartWake();
@@ -245,6 +253,32 @@ void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
                                 : process::Problem{"the pool of volume " + volume_ + " failed",
                                                    std::string(pools.problem.message()),
                                                    process::Command({"logs", volume_})});
+}
+
+void LocalEndpoint::StepScaling(const endpoint::EndpointState& state) {
+  const bool had_reader =
+      std::exchange(accepted_readers_, state.accepted_readers) < state.accepted_readers;
+  if (!scaling_) {
+    scaler_ = {};
+    return;
+  }
+  servers::ReadLoad load{state.loads, had_reader || state.readers > 0};
+  load.replicas.erase(endpoint::kWriterIndex);
+  if (const auto line = servers::StepScaler(scaler_, volume_, load, *scaling_)) EndpointLog(*line);
+  if (scaling_ != saved_scaling_) PublishScaling();
+}
+
+void LocalEndpoint::PublishScaling() {
+  if (endpoint_) endpoint_->SetScaledToZero(scaling_ && scaling_->wanted == 0);
+  const absl::Status saved =
+      scaling_ == saved_scaling_ ? absl::OkStatus() : SaveScaling(local_.dir(), volume_, scaling_);
+  if (saved.ok()) saved_scaling_ = scaling_;
+  SetProblem(
+      scaling_problem_,
+      saved.ok()
+          ? process::Problem()
+          : process::Problem{"the replicas of volume " + volume_ + " cannot follow the load",
+                             std::string(saved.message()), process::Command({"logs", "endpoint"})});
 }
 
 bool LocalEndpoint::FinishDrain(int index, process::Millis since) {
@@ -270,6 +304,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   process::Problem problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
   if (problem.what.empty()) problem = pool_problem_;
   if (problem.what.empty()) problem = relay_problem_;
+  if (problem.what.empty()) problem = scaling_problem_;
   return {.is_known = true,
           .generation = spec_.generation,
           .activity = kNames.at(static_cast<size_t>(now.activity)),
@@ -284,7 +319,8 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
           .is_pooling = pools_.state().is_running,
           .is_listening = listen_problem_.what.empty(),
           .problem = std::move(problem),
-          .objection = objection_};
+          .objection = objection_,
+          .drained = now.drained};
 }
 
 }  // namespace hexad::launcher

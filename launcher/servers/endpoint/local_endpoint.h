@@ -14,6 +14,7 @@
 #include "launcher/servers/endpoint/loopback_relays.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "process/wait.h"
+#include "servers/core/replica_scaler.h"
 #include "servers/endpoint/forwarder.h"
 #include "servers/endpoint/link.h"
 #include "servers/pool/pools.h"
@@ -55,6 +56,8 @@ class LocalEndpoint {
   absl::Status Listen(endpoint::Route route, int port);
   void ApplyRelays();
   void StepPools(const endpoint::EndpointState& state);
+  void StepScaling(const endpoint::EndpointState& state);
+  void PublishScaling();
   void StartJob(Job job);
   void StartPause();
   void StartWake();
@@ -76,6 +79,11 @@ class LocalEndpoint {
   uint32_t aborted_ = 0;
   process::Problem pool_problem_;
   std::map<int, Offered> offers_;  // by index
+  servers::ReplicaScaler scaler_;
+  std::optional<control::ReplicaScaling> scaling_;  // nothing: the number of replicas is fixed
+  std::optional<control::ReplicaScaling> saved_scaling_;
+  uint64_t accepted_readers_ = 0;  // at the last step
+  process::Problem scaling_problem_;
   process::Problem listen_problem_;
   process::Problem job_problem_;
   process::Problem objection_;  // to the last pause

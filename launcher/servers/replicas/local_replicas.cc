@@ -30,6 +30,7 @@ namespace {
 constexpr process::Millis kReplicaReportInterval{500};
 constexpr process::Millis kReplicaProgressInterval{5'000};
 constexpr process::Millis kReplicaSupervisorTimeout{20'000};
+constexpr process::Millis kSlotDropInterval{5'000};
 
 class ReplicaLoop {
  public:
@@ -62,15 +63,23 @@ class ReplicaLoop {
 
  private:
   process::Millis Step() {
+    const bool is_retired = id_.index > WantedReplicas(local_.dir(), server_);
+    if (is_retired && !replica_) return StepDormant();
     if (!replica_) replica_.emplace(Options());
     const process::Millis pause = replica_->Step(server_.spec.run_generation(),
                                                  process::Millis(server_.spec.endpoint.max_lag_ms));
     servers::ReplicaReport report = replica_->Report();
     if (report.is_routed()) {
-      link_.Offer({id_.index, report.generation, report.port, {report.process.pid}});
+      link_.Offer({id_.index, report.generation, report.port, {report.process.pid}, is_retired});
     } else {
       link_.Withdraw();
     }
+    if (is_retired && (!report.is_routed() || IsDrained())) {
+      Log("it is retired, and stops");
+      replica_.reset();
+      return StepDormant();
+    }
+    if (is_retired) report.state = control::ReplicaState::kRetiring;
     report.supervisor = getpid();
     if (report.state != published_.state || report.process != published_.process ||
         report.written_at_ms - published_.written_at_ms >= kReplicaReportInterval.count()) {
@@ -79,6 +88,31 @@ class ReplicaLoop {
       published_ = std::move(report);
     }
     return pause;
+  }
+
+  // Only this supervisor can have the endpoint send it clients again, so the answer stays true.
+  bool IsDrained() const {
+    const auto report = endpoint::QueryEndpoint(local_.dir().folder(), id_.volume);
+    return report && std::ranges::count(report->drained, id_.index) > 0;
+  }
+
+  // A replica that was killed, or could not reach the primary, has left a slot that retains WAL.
+  process::Millis StepDormant() {
+    if (published_.state != control::ReplicaState::kPaused) {
+      published_ = {.supervisor = getpid(), .state = control::ReplicaState::kPaused};
+      Warn(RemoveReplicaState(local_.dir(), id_));
+      Warn(SaveReplicaReport(local_.dir(), id_, published_));
+      if (server_.spec.engine == "postgres") drop_slots_at_ = process::Millis();
+    }
+    if (drop_slots_at_ && servers::MonotonicMillis() >= *drop_slots_at_ && PrimaryServes()) {
+      const auto access = LocalPrimaryAccess(local_.dir(), server_);
+      const absl::Status dropped =
+          access.ok() ? servers::DropSlotsOfReplica(*access, id_.index) : access.status();
+      Warn(dropped);
+      drop_slots_at_ = servers::MonotonicMillis() + kSlotDropInterval;
+      if (dropped.ok()) drop_slots_at_.reset();
+    }
+    return servers::kSteadyTick;
   }
 
   servers::ReplicaOptions Options() {
@@ -146,6 +180,7 @@ class ReplicaLoop {
   endpoint::BackendLink link_;
   servers::ReplicaReport published_;
   process::Millis quiet_until_{};
+  std::optional<process::Millis> drop_slots_at_;
   std::optional<servers::Replica> replica_;
 };
 
@@ -155,7 +190,8 @@ absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir,
                                              process::Millis since) {
   ProcessNames missing;
   std::optional<endpoint::EndpointReport> endpoint;
-  for (int index = 1; index <= server.spec.endpoint.replicas; ++index) {
+  const int wanted = WantedReplicas(dir, server);
+  for (int index = 1; index <= wanted; ++index) {
     const ReplicaId id{server.volume, index};
     const auto report = LoadReplicaReport(dir, id);
     if (!report && servers::MonotonicMillis() - since > kReplicaSupervisorTimeout) {
@@ -222,7 +258,7 @@ absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& 
         ASSIGN_OR_RETURN(const auto server, LoadServer(local.dir(), volume));
         count = server.spec.stopped || IsPaused(local.dir(), volume)
                     ? 0
-                    : server.spec.endpoint.replicas;
+                    : WantedReplicas(local.dir(), server);
         if (count == 0) return true;
         ASSIGN_OR_RETURN(const auto missing, MissingReplicas(local.dir(), server, began));
         if (!missing.empty() && servers::MonotonicMillis() - said_at >= kReplicaProgressInterval) {

@@ -71,6 +71,26 @@ TEST(ReplicaPlacement, PrefersStandbysAndKeepsWhatRuns) {
   EXPECT_EQ(placed(2), "012");
 }
 
+TEST(ReplicaPlacement, AChangeOfTheLoadMovesNoReplica) {
+  std::vector<ServerReport> hosts;
+  for (const char* name : {"a", "b", "c"})
+    hosts.push_back({.name = name, .fitness = servers::HostFitness()});
+  const auto placed = [&hosts](int wanted) {
+    std::string indexes;
+    for (const ServerReport& one : hosts)
+      absl::StrAppend(&indexes, servers::PlaceScaledReplica(hosts, one.name, wanted));
+    return indexes;
+  };
+  hosts[0].phase = servers::ServerPhase::kServing;
+  hosts[0].replica = servers::CandidateReplica{.index = 1};
+  hosts[1].replica = servers::CandidateReplica{.index = 3};  // retired
+  EXPECT_EQ(placed(1), "100");
+  EXPECT_EQ(placed(2), "102");
+  EXPECT_EQ(placed(3), "132");
+  ++hosts[0].epoch;  // it has taken over, so its replica restarts anyway
+  EXPECT_EQ(placed(1), "001");
+}
+
 TEST(Listeners, AClientWaitsWhileTheSocketChangesHands) {
   std::array<int, 2> pair{};
   ASSERT_EQ(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair.data()), 0);

@@ -24,6 +24,15 @@ control::VolumePicture PostgresVolume() {
   return volume;
 }
 
+TEST(ServiceRowsTest, EachDecisionAboutReplicasHasARowWithItsReason) {
+  control::VolumePicture volume = PostgresVolume();
+  volume.replica_scaling = control::ReplicaScaling{0, 4, 1, {{.replicas = 1}}};
+  const auto rows = ServiceRows(volume, {});
+  EXPECT_EQ(rows.at(1)["detail"], "1 replica for this load, in a range of 0 to 4");
+  EXPECT_TRUE(rows.at(2)["detail"].get<std::string>().ends_with(
+      " ago: added replica 1, because a reader connected"));
+}
+
 TEST(ServiceRowsTest, TheServerAndEachReplicaHaveARowWithTheirAddress) {
   control::VolumePicture volume = PostgresVolume();
   volume.reader_address = "127.0.0.1:7082";
