@@ -1,6 +1,5 @@
 # The loads and their clients: sysbench for Hexad, PostgreSQL and MariaDB, pgbench for the two that speak PostgreSQL's
 # protocol, and hexad-bench-peers (programs/) for etcd, dqlite and DynamoDB. Sourced by run.
-rows=10000
 hexad_page_size=4096
 mount_page_size=8192
 
@@ -45,13 +44,19 @@ check_loads() {
 sysbench_on() {
   local system=$1 load=$2 command=$3 said
   shift 3
-  said=$(sysbench "$(script_of "$load")" $(on "$system" sysbench) --table-size=$rows "$@" "$command" 2>&1) ||
+  said=$(sysbench "$(script_of "$load")" $(on "$system" sysbench) --table-size=$rows ${is_large:+--rand-type=uniform} "$@" "$command" 2>&1) ||
     fail "sysbench $load $command on $system: $said"
   printf '%s\n' "$said"
 }
 
 load_prepare() {
-  if has_own_client "$1"; then on "$1" prepare; else sysbench_on "$1" "$2" prepare >/dev/null; fi
+  if has_own_client "$1"; then
+    on "$1" prepare
+  elif [[ -n $is_large ]]; then
+    items=$rows real_size_time "$1" "$2/load" sysbench_on "$1" "$2" prepare >>"$cells"
+  else
+    sysbench_on "$1" "$2" prepare >/dev/null
+  fi
   on "$1" settle
 }
 load_clean() { if has_own_client "$1"; then on "$1" clean; else sysbench_on "$1" "$2" cleanup >/dev/null; fi; }

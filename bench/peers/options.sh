@@ -6,12 +6,15 @@ clients="1 16 64"
 seconds=2
 rounds=2
 scale=50
-known_steps="scan restart read index tpc-b vacuum copy-database restore tables"
+known_steps="scan restart read index tpc-b vacuum copy-database restore tables reports"
 steps="scan read index tpc-b"
 install=
 keep=
 rate=
 bytes=
+rows=10000
+is_large=
+postgres_dir=
 
 usage() {
   cat <<TEXT
@@ -23,8 +26,12 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
                           real-size and real-size-text run PostgreSQL with 1.5 GB and shared_buffers=256MB, on volumes
                           and with standbys, for about fifteen minutes a round. Their defaults are --scale 100 and
                           --seconds 10; TPC-B runs four times as long
-  --steps "STEP ..."      of real-size, after its load ($steps); also restart vacuum copy-database restore tables
+  --steps "STEP ..."      of real-size, after its load ($steps); also restart vacuum copy-database restore tables,
+                          and reports, which times scans with parallel query (auto) and without (off)
   --scale N               of pgbench-init and real-size, in 100,000 rows ($scale)
+  --postgres DIR          PostgreSQL's programs (Debian's newest)
+  --rows N                of sysbench's table ($rows). It also times the table's load, makes the accesses uniform, and
+                          gives MariaDB a buffer pool of 64 MB, which 300,000 rows exceed
   --clients "N ..."       connections at once ($clients)
   --rate N                an open loop: N transactions a second arrive at random, and wait for a free connection.
                           Latencies count from the arrival. Not for dqlite, DynamoDB, pgbench-init and real-size
@@ -90,6 +97,10 @@ take_value() {
     --rounds) check_count "$@"; rounds=$2 ;;
     --rate) check_count "$@"; rate=$2 ;;
     --scale) check_count "$@"; scale=$2 ;;
+    --rows) check_count "$@"; rows=$2 is_large=1 my_settings+=(--innodb-buffer-pool-size=64M) ;;
+    --postgres)
+      [[ -x $2/postgres ]] || refuse "--postgres $2 has no program postgres" "--postgres /usr/lib/postgresql/17/bin"
+      postgres_dir=$(realpath -- "$2") pg_bin=$postgres_dir ;;
     --distance) distance_us=$(microseconds "$@"); delayed=1 ;;
     --disk) disk_us=$(microseconds "$@"); delayed=1 ;;
     --programs)
@@ -110,7 +121,7 @@ read_options() {
   fi
   while (($#)); do
     case $1 in
-      --loads | --clients | --rate | --systems | --steps | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
+      --loads | --clients | --rate | --systems | --steps | --seconds | --rounds | --scale | --rows | --distance | --disk | --postgres | --programs | --keep)
         [[ $# -gt 1 && -n $2 && $2 != --* ]] || refuse "$1 needs a value" "bench/peers/run --help"
         take_value "$1" "$2"
         shift ;;

@@ -2,7 +2,7 @@
 # the primary's disk and on one standby's (2 of 3 copies). As `postgresql-4of6` with five standbys, three of which must have
 # it. `postgresql-hexad` and `postgresql-2of3-hexad` make the same promises on volumes of Hexad. `postgresql-alone` promises
 # its own disk, and `postgresql-floor` has its log on the floor. Sourced by run.
-pg_find_newest() { pg_bin=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)"); }
+pg_find_newest() { pg_bin=${postgres_dir:-$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)")}; }
 pg_find_newest
 declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460
   [postgresql-2of3-hexad]=17465 [postgresql-floor]=17470)
@@ -37,7 +37,7 @@ postgresql_start() {
   if [[ $1 == *-hexad ]]; then
     hexad_start
     if [[ $1 == *-2of3-* ]]; then hexad_do volume create "${pg_volumes[$1]}" --page-size 8192 --quorum 2/3 >/dev/null; fi
-    hexad_engine postgres "${pg_volumes[$1]}" --port "$port" -- "${pg_settings[@]/#/--}"
+    hexad_engine postgres "${pg_volumes[$1]}" --port "$port" ${postgres_dir:+--bin "$postgres_dir"} -- "${pg_settings[@]/#/--}"
     pg_sql "$1" "CREATE ROLE bench SUPERUSER LOGIN" postgres >/dev/null
   else
     delays_start "$1" "$pg_user" < <(for ((standby = 1; standby <= standbys; ++standby)); do

@@ -113,6 +113,37 @@ real_size_load() {
   pgbench_init "$1" -I vp
 }
 
+# SYSTEM ROW: scans with parallel query and without, which is the same unless the server is on a volume.
+real_size_reports() {
+  local mode query scans
+  local -A queries=([count]="count(*) FROM pgbench_accounts WHERE bid > 0" [sum]="sum(abalance) FROM pgbench_accounts"
+    [filter]="aid, bid FROM pgbench_accounts WHERE abalance = -1")
+  if [[ $1 == *-hexad ]]; then hexad_engine postgres "${pg_volumes[$1]}" --parallel-query; fi
+  real_size_sql "$1" "UPDATE pgbench_accounts SET abalance = -1 WHERE aid % 1000 = 0"
+  real_size_sql "$1" "VACUUM (ANALYZE, INDEX_CLEANUP on) pgbench_accounts"
+  for query in count sum filter; do
+    for mode in auto off; do
+      real_size_restart "$1"
+      real_size_write real_size_time "$1" "$2/$query-$mode" real_size_sql "$1" "SET hexad.parallel_query = $mode; SELECT ${queries[$query]}"
+    done
+  done
+  for mode in auto off; do
+    touch "$work/scans"
+    while [[ -e $work/scans ]]; do real_size_sql "$1" "SET hexad.parallel_query = $mode; SELECT ${queries[filter]}"; done >/dev/null &
+    scans=$!
+    real_size_pgbench "$1" "$2/commit-$mode" 4 simple-update "$seconds"
+    rm "$work/scans"
+    wait "$scans"
+  done
+  real_size_sql "$1" "ALTER TABLE pgbench_accounts SET (autovacuum_enabled = off);
+    UPDATE pgbench_accounts SET abalance = 1 WHERE aid % 150 = 0" # two pages in five
+  for mode in auto off; do
+    real_size_drop_kernel_cache "$1"
+    real_size_time "$1" "$2/changed-$mode" real_size_sql "$1" "SET hexad.parallel_query = $mode; SELECT ${queries[sum]}"
+  done
+  if [[ $1 == *-hexad ]]; then hexad_engine postgres "${pg_volumes[$1]}" --no-parallel-query; fi
+}
+
 # SYSTEM LOAD STEP: prints the step's cells.
 real_size_step() {
   local row=${2/real-size/real} count scan="SELECT sum(abalance) FROM pgbench_accounts"
@@ -159,6 +190,7 @@ real_size_step() {
     tables)
       pg_sql "$1" "CREATE DATABASE other"
       items=$((scale * 200)) real_size_write real_size_time "$1" "$row/create-tables" real_size_create_tables "$1" ;;
+    reports) real_size_reports "$1" "$row" ;;
     drop) pgbench_init "$1" -I d ;;
   esac
   PGOPTIONS=--client_min_messages=warning pg_sql "$1" "DROP DATABASE IF EXISTS other"
