@@ -28,7 +28,8 @@ target_link_options(hexad_sqlite PRIVATE
 
 add_executable(hexad main.cc)
 target_link_libraries(hexad PRIVATE hexad_cli hexad_process)
-add_dependencies(hexad hexad-mount hexad-relay hexad_faults_preload hexad_sqlite hexad_user_filter)
+add_dependencies(hexad hexad-mount hexad-relay hexad_faults_preload hexad_sqlite hexad_user_filter
+                 parallel_query_modules)
 
 # No sanitizer in what is loaded into programs that may have none.
 if(HEXAD_SANITIZE)

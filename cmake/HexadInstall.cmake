@@ -29,6 +29,10 @@ install(DIRECTORY ${made}/bin DESTINATION .)
 install(FILES ${man_pages} DESTINATION share/man/man1)
 
 install(DIRECTORY cluster-scripts/deploy/monitoring DESTINATION share/hexad)
+# To build parallel query's module for another server.
+install(DIRECTORY servers/parallel_query DESTINATION share/hexad/servers)
+install(FILES quorum/scan/format.h DESTINATION share/hexad/quorum/scan)
+install(FILES files/mount/scan/ioctls.h DESTINATION share/hexad/files/mount/scan)
 install(FILES cli/completion/hexad.bash DESTINATION share/bash-completion/completions RENAME hexad)
 foreach(folder site-functions vendor-completions) # where zsh looks under /usr/local, and under /usr
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})

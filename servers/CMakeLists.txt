@@ -4,6 +4,8 @@ hexad_library(hexad_servers_core DIRECTORIES core LINK hexad_compute_core)
 hexad_library(hexad_endpoint DIRECTORIES endpoint
               LINK hexad_servers_core hexad_process absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
 
+add_subdirectory(parallel_query)
+
 # Prepares and supervises stock database servers, wherever they run.
 hexad_library(hexad_servers
               DIRECTORIES . checks commands engines hosts hosts/clones options pool replicas reports settings

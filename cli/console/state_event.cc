@@ -159,6 +159,7 @@ Json NodesJson(const ClusterStatus& cluster, const launcher::ClusterRecord& reco
                  {"last_ack_us", NullIfZero(copy.last_ack_us)},
                  {"disk", NullIfZero(node.disk_bytes)},
                  {"refill", RefillJson(copy)},
+                 {"scanned", NullIfZero(node.scanned_pages)},
                  {"filling", node.filling ? Json(node.filling->percent) : Json(nullptr)},
                  {"slow", SlowJson(node)}};
     nodes.push_back(std::move(json));

@@ -53,6 +53,7 @@ struct ServerOptions {
   std::string upgrade;
   int shards = 0;  // 0: not given
   bool use_reserve = false;
+  std::optional<bool> parallel_query;
   process::CacheSettings cache;
   EndpointFlags endpoint;
 };
@@ -147,6 +148,10 @@ absl::Status RunServer(const Session& session, const servers::Engine& engine,
         {absl::StrCat("'", words.front(), "' is not an option of ", engine.title), "",
          absl::StrCat("hexad ", engine.name, " --help")});
   }
+  if (options.parallel_query.has_value()) {
+    words.push_back(
+        absl::StrCat("--hexad.parallel_query=", *options.parallel_query ? "auto" : "off"));
+  }
   RETURN_IF_ERROR(launcher::CheckVolumeName(volume));
   if (options.show &&
       (!words.empty() || options.endpoint.any() || options.cache != process::CacheSettings()))
@@ -185,6 +190,16 @@ absl::Status RunServer(const Session& session, const servers::Engine& engine,
   RETURN_IF_ERROR(RunRequest(session, *launcher, request, options, group.has_value()));
   if (watch) watch->Report(session);
   return absl::OkStatus();
+}
+
+void AddParallelQueryFlags(CLI::App& verb, std::optional<bool>& is_on) {
+  CLI::Option* on = verb.add_flag_callback(
+      "--parallel-query", [&is_on] { is_on = true; },
+      "Scan large tables on the storage nodes; saved for later starts");
+  on->excludes("--stop", "--switch-to", "--show");
+  verb.add_flag_callback(
+          "--no-parallel-query", [&is_on] { is_on = false; }, "Turn that off")
+      ->excludes("--stop", "--switch-to", "--show", "--parallel-query");
 }
 
 void AddServer(CLI::App& app, Session& session, const servers::Engine& engine) {
@@ -228,6 +243,7 @@ void AddServer(CLI::App& app, Session& session, const servers::Engine& engine) {
         ->check(CLI::Range(2, control::kMaxShards))
         ->excludes("--stop", "--switch-to", "--show");
   }
+  if (engine.name == "postgres") AddParallelQueryFlags(*verb, options->parallel_query);
   AddEndpointFlags(*verb, engine.name, options->endpoint);
   process::AddCacheFlags(*verb, options->cache,
                          "Page caches, saved for later starts; a change restarts the server");

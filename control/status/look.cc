@@ -46,6 +46,7 @@ void AddDescription(const v1::NodeDescription& said, const ClusterSpec& spec,
   picture.incarnation = said.incarnation();
   picture.disk_bytes = said.disk_bytes();
   picture.resident_bytes = said.resident_bytes();
+  picture.scanned_pages = said.scanned_pages();
   picture.disk_full = said.disk_full();
   picture.corrupts_writes = said.corrupts_writes();
   picture.space = {said.free_share_bytes(), said.reserve_share_bytes()};

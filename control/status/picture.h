@@ -93,6 +93,7 @@ struct NodePicture {
   uint64_t incarnation = 0;  // 0: unknown
   uint64_t disk_bytes = 0;
   uint64_t resident_bytes = 0;
+  uint64_t scanned_pages = 0;  // for parallel query, since its start
   bool disk_full = false;
   bool corrupts_writes = false;
   ScrubPicture scrub = {};

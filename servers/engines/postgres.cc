@@ -54,6 +54,10 @@ void ParseAccessRules(const std::string& text, ServerOption& option) {
   option.line = PostgresLine(option.name, absl::StrJoin(rules, ";"));
 }
 
+bool IsParallelQueryMode(const std::string& value) {
+  return value == "off" || value == "auto" || value == "always";
+}
+
 ServerOption PostgresOption(const std::string& assignment, std::vector<std::string> words) {
   const size_t equals = assignment.find('=');
   const std::string name =
@@ -68,6 +72,9 @@ ServerOption PostgresOption(const std::string& assignment, std::vector<std::stri
     option.refusal = "set the port with --port, before the --";
   } else if (name == "hexad.hba") {
     ParseAccessRules(assignment.substr(equals + 1), option);
+  } else if (name == "hexad.parallel_query" &&
+             !IsParallelQueryMode(assignment.substr(equals + 1))) {
+    option.refusal = "it must be off, auto or always";
   } else if (name == "data_directory") {
     option.refusal =
         absl::StrCat("the data must be in the volume; import ", assignment.substr(equals + 1),
@@ -194,7 +201,8 @@ Engine Postgres() {
       .parse = ParsePostgresOptions,
       .stop_signal = SIGINT,  // fast: clients are disconnected, not waited for
       .script = absl::StrCat(kPostgresScript, kPostgresCloneScript, kPostgresMaintenanceScript,
-                             kPostgresReplicaScript, kPostgresWalScript, kPostgresIdentityScript),
+                             kPostgresReplicaScript, kPostgresWalScript, kPostgresIdentityScript,
+                             kPostgresParallelQueryScript),
       .hello = HelloPostgres("postgres"),
       .understand = UnderstandPostgres,
       .connect =

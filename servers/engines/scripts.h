@@ -30,6 +30,7 @@ extern const char kPostgresMaintenanceScript[];
 extern const char kPostgresReplicaScript[];
 extern const char kPostgresWalScript[];
 extern const char kPostgresIdentityScript[];
+extern const char kPostgresParallelQueryScript[];
 extern const char kMysqlFamilyScript[];
 extern const char kMysqlMaskScript[];
 extern const char kMariadbScript[];

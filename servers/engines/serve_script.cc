@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "process/machine/identity.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
@@ -64,6 +65,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
          serving.secrets_dir.empty()
              ? process::Command({engine.name, serving.volume, "--bin", "DIR"})
              : absl::StrCat("hexad init --bin ", engine.name, "=DIR, and join each host"));
+  assign("hexad_programs", std::filesystem::path(process::OwnExecutable()).parent_path());
   assign("upgrade", serving.upgrade_version);
   assign("upgrade_lsn", absl::StrCat(serving.upgrade_lsn));
   assign("volume", serving.volume);

@@ -4,9 +4,10 @@
 # packages postgresql and libpq-dev. What failed is in the folder that it names.
 #
 # With --replica, the suite runs while a replica's base keeps moving, and the replica is then compared with the primary.
+# With --parallel-query, the nodes do every sequential scan that they can, and only plans may differ.
 set -euo pipefail
-if [[ $* != '' && $* != --replica ]]; then
-  echo "usage: $0 [--replica]" >&2
+if [[ $* != '' && $* != --replica && $* != --parallel-query ]]; then
+  echo "usage: $0 [--replica | --parallel-query]" >&2
   exit 2
 fi
 here=$(cd "$(dirname "$0")" && pwd)
@@ -137,7 +138,34 @@ test_replica() {
   passed="the suite passed, and the replica equals the primary after $(moves) moves, with $(replica local_bytes) bytes of local disk"
 }
 
-if (($# == 0)); then test_backtrack_and_clone; else test_replica; fi
+# Leaves out each result whose header names a plan, or one of the suite's functions that print one.
+without_plans() { sed -E '/^ +(QUERY PLAN|[a-z_]*explain[a-z_]*) *$/,/^\([0-9]+ rows?\)$/d' "$1"; }
+
+test_parallel_query() {
+  local result name expected
+  port=$(port_of postgres -- -c hexad.parallel_query=always)
+  keep_checkpointing "$port" 1 & # the server reads the pages that are not durable itself
+  run_suite
+  touch "$work/done"
+  wait $!
+  failed=0
+  for result in out/results/*.out; do
+    name=$(basename "$result" .out)
+    # Two print values from plans, one has the row order of a parallel plan, and one counts the server's own reads.
+    case $name in explain | join_hash | select_distinct | stats) echo "$name: not compared" && continue ;; esac
+    for expected in "expected/$name.out" "expected/$name"_[0-9].out; do
+      if [[ -e $expected ]] && cmp -s <(without_plans "$expected") <(without_plans "$result"); then continue 2; fi
+    done
+    diff -u --label "expected $name" --label result <(without_plans "expected/$name.out") <(without_plans "$result") || failed=1
+  done
+  passed="apart from plans, the suite gives the same results with parallel query"
+}
+
+case $* in
+  --replica) test_replica ;;
+  --parallel-query) test_parallel_query ;;
+  *) test_backtrack_and_clone ;;
+esac
 if ((failed == 0)); then
   trap - EXIT
   "$hexad" --dir "$work/cluster" down --wipe >/dev/null

@@ -46,7 +46,8 @@ inline std::vector<std::string> Sources(const std::vector<std::string>& folders)
     if (!std::filesystem::exists(folder)) continue;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
       const std::filesystem::path extension = entry.path().extension();
-      if (extension == ".h" || extension == ".cc") sources.push_back(entry.path().string());
+      const bool is_source = extension == ".h" || extension == ".cc" || extension == ".c";
+      if (is_source) sources.push_back(entry.path().string());
     }
   }
   return sources;

@@ -68,7 +68,10 @@ function updateRow(node, {mostMissing, commits, fourth}) {
   const behind = isBehind(node);
   const wanted = `node-grid node ${condition(node)}${behind ? ' behind' : ''}`;
   if (row.row.className !== wanted) row.row.className = wanted;
-  setText(row.state, conditionText(node));
+  if (node.scanned > row.scanned) row.scannedAt = Date.now();
+  row.scanned = node.scanned ?? 0;
+  const scans = condition(node) === 'up' && Date.now() - row.scannedAt < 2000;
+  setText(row.state, scans ? `scanned ${compact(node.scanned)}` : conditionText(node));
   row.missing.title = behind ? `${number(node.lag)} log records behind` : '';
   if (isKnown(node.filling)) {
     row.held.style.width = `${node.filling}%`;

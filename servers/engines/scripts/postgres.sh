@@ -18,7 +18,9 @@ find_programs() {
     refuse "volume $volume holds data of PostgreSQL $data_version, which is not installed" \
            "apt-get install postgresql-$data_version (docs/guides/engines.md), or: $bin_advice"
   data_version=$version
-  if [ -n "$upgrade" ] && [ "$upgrade" != "$version" ]; then (find_new_version); fi
+  if [ -n "$upgrade" ] && [ "$upgrade" != "$version" ]; then
+    (find_new_version; if wants_parallel_query; then find_module; fi)
+  fi
 }
 
 setting() { as_user "$programs/postgres" -C "$1" -D "$PWD/data" -c config_file="$PWD/hexad.conf"; }
@@ -341,6 +343,10 @@ serve() {
     if [ ! -e data/standby.signal ] && [ -z "$(setting restore_command)" ]; then
       set -- "$@" -c restore_command=false
     fi
+  fi
+  if wants_parallel_query; then
+    open_module
+    set -- "$@" -c shared_preload_libraries="$libraries"
   fi
   choose_full_page_writes
   choose_superuser

@@ -59,6 +59,7 @@ check_options() {
   find_programs
   find_changed_options
   for_changed check_option
+  if wants_parallel_query; then find_module; fi
   check_configuration
 }
 

@@ -172,7 +172,7 @@ class ItemCases:
                          sample_with({"v": 1, "n": 9, "s": REMOVED, "ss": {"y"}}))
         self.call("UpdateItem", Key=item(p="missing"), AttributeUpdates={"s": updates["s"]})
         for text in "REMOVE s, m.k, l[1]", "DELETE ss :xz":
-            self.call("UpdateItem", Key=item(p="missing"), **expressions(Update=text))
+            self.call("UpdateItem", Key=item(p="missing"), **expressions(OPERANDS, Update=text))
         self.assertIsNone(self.get(p="missing"))
         for bad in {"Action": "PUT"}, {"Action": "ADD", "Value": value("x")}, {"Action": "DELETE", "Value": value(1)}:
             self.expect(INVALID, "UpdateItem", Key=KEY, AttributeUpdates={"n": bad})

@@ -1,0 +1,144 @@
+#include "servers/parallel_query/frames.h"
+
+#include <fcntl.h>
+
+#include "common/relpath.h"
+#include "files/mount/scan/ioctls.h"
+#include "miscadmin.h"
+#include "storage/bufmgr.h"
+#include "storage/fd.h"
+#include "utils/rel.h"
+#include "utils/wait_event.h"
+
+struct FrameReader {
+  Relation table;
+  const char* refusal;
+  BlockNumber next_block;  // the first one of the next frame
+  BlockNumber end_block;
+  struct ScanStartRequest start;
+  File file;     // the segment of `next_block`, or -1
+  int32_t scan;  // in that file, or 0
+  union ScanReadRequest received;
+  int received_bytes;
+  int taken_bytes;  // of those
+  StringInfoData result;
+  MemoryContextCallback at_reset;
+};
+
+static char* PathOfTable(Relation table) {
+#if PG_VERSION_NUM >= 180000
+  return pstrdup(relpathperm(table->rd_locator, MAIN_FORKNUM).str);
+#elif PG_VERSION_NUM >= 160000
+  return relpathperm(table->rd_locator, MAIN_FORKNUM);
+#else
+  return relpathperm(table->rd_node, MAIN_FORKNUM);
+#endif
+}
+
+// PostgreSQL may have closed the file to open others. FileSize opens it again.
+static int AskMount(FrameReader* reader, unsigned long command, void* argument) {
+  if (FileGetRawDesc(reader->file) < 0 && FileSize(reader->file) < 0) return -1;
+  pgstat_report_wait_start(PG_WAIT_EXTENSION);
+  const int result = ioctl(FileGetRawDesc(reader->file), command, argument);
+  pgstat_report_wait_end();
+  return result;
+}
+
+// If the mount does not get the request, it forgets the scan by itself.
+static void EndScan(void* argument) {
+  FrameReader* reader = argument;
+  if (reader->scan > 0) (void)AskMount(reader, HEXAD_SCAN_END, &reader->scan);
+  if (reader->file >= 0) FileClose(reader->file);
+  reader->file = -1;
+  reader->scan = reader->received_bytes = reader->taken_bytes = 0;
+}
+
+static BlockNumber BlocksLeftInSegment(const FrameReader* reader) {
+  return Min(reader->end_block - reader->next_block,
+             RELSEG_SIZE - reader->next_block % RELSEG_SIZE);
+}
+
+// Returns NULL, or why the mount does not scan the rest of this segment.
+static const char* StartScan(FrameReader* reader) {
+  if (reader->refusal != NULL) return reader->refusal;
+  const BlockNumber segment = reader->next_block / RELSEG_SIZE;
+  char* path = PathOfTable(reader->table);
+  if (segment > 0) path = psprintf("%s.%u", path, segment);
+  reader->file = PathNameOpenFile(path, O_RDONLY);
+  if (reader->file < 0) {
+    ereport(ERROR, errcode_for_file_access(), errmsg("could not open file \"%s\": %m", path));
+  }
+  reader->start.first_block = reader->next_block % RELSEG_SIZE;
+  reader->start.blocks = BlocksLeftInSegment(reader);
+  reader->scan = AskMount(reader, HEXAD_SCAN_START, &reader->start);
+  if (reader->scan > 0) return NULL;
+  if (errno == EBUSY) return "too many scans are running";
+  if (errno == ENOTTY || errno == EOPNOTSUPP)
+    return "the table is not on a volume with pages of 8 KiB";
+  ereport(ERROR, errcode_for_file_access(), errmsg("could not scan file \"%s\": %m", path));
+}
+
+// Replaces `result` with the next bytes. False if the mount has forgotten the scan.
+static bool ReadBytes(FrameReader* reader, uint32 count) {
+  resetStringInfo(&reader->result);
+  while (count > 0) {
+    if (reader->taken_bytes == reader->received_bytes) {
+      CHECK_FOR_INTERRUPTS();
+      reader->received.scan = reader->scan;
+      const int received = AskMount(reader, HEXAD_SCAN_READ, &reader->received);
+      if (received < 0 && errno == ESTALE) return false;
+      if (received == 0) errno = ENODATA;
+      if (received <= 0) {
+        ereport(ERROR, errcode_for_file_access(),
+                errmsg("could not scan file \"%s\": %m", FilePathName(reader->file)));
+      }
+      reader->received_bytes = received;
+      reader->taken_bytes = 0;
+    }
+    const int part = Min(count, (uint32)(reader->received_bytes - reader->taken_bytes));
+    appendBinaryStringInfo(&reader->result, reader->received.bytes + reader->taken_bytes, part);
+    reader->taken_bytes += part;
+    count -= part;
+  }
+  return true;
+}
+
+static bool ReadFromMount(FrameReader* reader, Frame* out) {
+  struct ScanFrame header;
+  if (!ReadBytes(reader, sizeof header)) return false;
+  memcpy(&header, reader->result.data, sizeof header);
+  if (header.blocks == 0 || header.blocks > out->blocks)
+    elog(ERROR, "the mount sent a frame of %u blocks", header.blocks);
+  if (!ReadBytes(reader, header.result_bytes)) return false;
+  out->blocks = header.blocks;
+  out->node = header.node;
+  return true;
+}
+
+FrameReader* NewFrameReader(Relation table, const StringInfoData* program, const char* refusal) {
+  FrameReader* reader = palloc0(sizeof *reader);
+  reader->table = table;
+  reader->refusal = refusal;
+  reader->end_block = RelationGetNumberOfBlocks(table);
+  reader->start.program_bytes = refusal == NULL ? program->len : 0;
+  memcpy(reader->start.program, program->data, reader->start.program_bytes);
+  reader->file = -1;
+  initStringInfo(&reader->result);
+  reader->at_reset = (MemoryContextCallback){.func = EndScan, .arg = reader};
+  MemoryContextRegisterResetCallback(CurrentMemoryContext, &reader->at_reset);
+  return reader;
+}
+
+bool ReadFrame(FrameReader* reader, Frame* out) {
+  const BlockNumber left = BlocksLeftInSegment(reader);
+  if (left == 0) return false;
+  *out = (Frame){reader->next_block, left, kScanNoNode, &reader->result, NULL};
+  for (;;) {
+    if (reader->scan == 0) out->refusal = StartScan(reader);
+    if (out->refusal != NULL || ReadFromMount(reader, out)) break;
+    EndScan(reader);
+  }
+  reader->next_block += out->blocks;
+  if (out->blocks == left) EndScan(reader);
+  return true;
+}
