@@ -1,6 +1,7 @@
 #include "storage-node/store/rocksdb_compaction_policy.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "rocksdb/experimental.h"
@@ -28,6 +29,22 @@ uint64_t EstimateBytes(const RocksDbDatabase& database, ColumnFamily family,
   const rocksdb::Status known =
       database.db().GetApproximateSizes(options, database.family(family), &range, 1, &bytes);
   return known.ok() ? bytes : 0;
+}
+
+bool MemtablesMayHave(const RocksDbDatabase& database, ColumnFamily family,
+                      const std::string& prefix) {
+  const std::string end = VersionsEnd(prefix);
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kMemtableTier;
+  options.total_order_seek = true;
+  options.iterate_upper_bound = &bound;
+  options.ignore_range_deletions = true;
+  options.max_skippable_internal_keys = 1;  // then it fails
+  const std::unique_ptr<rocksdb::Iterator> keys(
+      database.db().NewIterator(options, database.family(family)));
+  keys->Seek(prefix);
+  return keys->Valid() || !keys->status().ok();
 }
 
 void StartFlush(const RocksDbDatabase& database,
@@ -81,7 +98,9 @@ std::vector<ColumnFamily> CompactionPolicy::Plan(const RocksDbDatabase& database
 uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
                      const std::string& prefix) {
   rocksdb::SizeApproximationOptions options;
-  options.include_memtables = true;
+  // RocksDB subtracts two positions in a memtable, so a write between its two searches would give
+  // an empty range a size.
+  options.include_memtables = MemtablesMayHave(database, family, prefix);
   return EstimateBytes(database, family, prefix, options);
 }
 

@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "rocksdb/version.h"
@@ -147,6 +149,21 @@ TEST_F(RocksDbReclaim, ThePagesOfADroppedTimelineGoWithoutFurtherWrites) {
   const auto kept = store_->ReadVersions(kPg, PageNo(0), {{kMain, Lsn::First(), Lsn::Max()}});
   ASSERT_TRUE(kept.ok()) << kept.status();
   EXPECT_EQ(kept->size(), 1U);
+}
+
+TEST_F(RocksDbReclaim, AnEmptyCloneHasNoBytesWhileItsParentIsWritten) {
+  Open(kMiB);
+  std::atomic<bool> written = false;
+  std::thread parent([&] {
+    for (uint64_t lsn = 1; lsn <= 20'000; ++lsn)
+      Write({PutBoxcar{kPg, kMain, Lsn(lsn), BytesRef::Own("record")}});
+    written = true;
+  });
+  uint64_t bytes = 0;
+  while (!written) bytes += store_->ApproximateBytes(kPg, TimelineId(2));
+  parent.join();
+  EXPECT_EQ(bytes, 0U);
+  EXPECT_GT(store_->ApproximateBytes(kPg, kMain), 0U);
 }
 
 }  // namespace
