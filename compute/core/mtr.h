@@ -49,6 +49,11 @@ class Mtr {
   void set_clients(size_t clients) { clients_ = clients; }
   size_t clients() const { return clients_; }
 
+  // How many more pages the engine uses afterwards; negative if it frees some. History that only adds
+  // data needs no space of its own, so the automatic log limit spares it (RetentionMarks).
+  void set_growth_pages(int64_t pages) { growth_pages_ = pages; }
+  int64_t growth_pages() const { return growth_pages_; }
+
   // Commit accepts it even if the nodes' disk space is full (docs/guides/troubleshooting.md). For an MTR that frees
   // space, or whose engine has checked Volume::FreeSpace itself.
   void UseReserve() { uses_reserve_ = true; }
@@ -80,6 +85,7 @@ class Mtr {
   uint32_t page_size_;
   size_t behind_ = 0;
   size_t clients_ = 1;
+  int64_t growth_pages_ = 0;
   bool uses_reserve_ = false;
   bool needs_no_change_ = false;
   std::vector<Change> changes_;

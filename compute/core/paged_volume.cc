@@ -295,7 +295,9 @@ PagedVolume::Attempt PagedVolume::Submit(const Mtr& mtr, CommitTime time, Instan
   }
   if (bytes > kMaxMtrBytes) return {TooMuchLog(bytes)};
   const size_t first = out.volume.size();
-  Feed(quorum::SubmitMtr{++tag_, changes, time, mtr.behind(), mtr.clients()}, now, out);
+  const int64_t growth_bytes = mtr.growth_pages() * mtr.page_size();
+  Feed(quorum::SubmitMtr{++tag_, changes, time, mtr.behind(), mtr.clients(), growth_bytes}, now,
+       out);
   for (size_t i = first; i < out.volume.size(); ++i) {
     if (const auto* blocked = std::get_if<MtrBlocked>(&out.volume[i])) {
       return WhyBlocked(blocked->why);

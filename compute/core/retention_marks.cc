@@ -9,10 +9,31 @@ namespace hexad::compute {
 
 using quorum::RetentionMark;
 
+CommitSize SizeOfCommit(const quorum::SubmitMtr& mtr) {
+  // Not every engine reports its growth, so a record that frees pages always counts.
+  constexpr int64_t kSmallestPage = 4096;
+  constexpr int64_t kAnyTruncate = int64_t{1} << 32;
+  int64_t payload_bytes = 0;
+  int64_t new_page_bytes = 0;
+  int64_t freed_bytes = 0;
+  for (const quorum::PageChange& change : mtr.changes) {
+    payload_bytes += std::ssize(change.payload);
+    if (change.kind == quorum::RecordKind::kTruncate) freed_bytes = kAnyTruncate;
+    if (change.kind != quorum::RecordKind::kNewPage) continue;
+    new_page_bytes += std::ssize(change.payload);
+    if (change.payload.empty()) freed_bytes += kSmallestPage;
+  }
+  const int64_t replaced_bytes = payload_bytes - std::min(new_page_bytes, mtr.growth_bytes);
+  return {static_cast<uint64_t>(payload_bytes) + mtr.changes.size() * quorum::kRecordHeaderBytes,
+          static_cast<uint64_t>(replaced_bytes + freed_bytes)};
+}
+
 void RetentionMarks::Restart(const quorum::Manifest& manifest, Lsn vdl) {
   retention_ = manifest.retention;
   kept_.clear();
   pending_.reset();
+  adding_since_ = vdl;
+  obsolete_bytes_ = 0;
   newest_ = RetentionMark{vdl, CommitTime(), 0};
   for (const RetentionMark& mark : manifest.marks) {
     newest_.time = mark.time;
@@ -34,8 +55,13 @@ bool RetentionMarks::IsStepFrom(const RetentionMark& last) const {
          newest_.log_bytes - last.log_bytes >= std::max<uint64_t>(log_limit_bytes() / kSteps, 1);
 }
 
-void RetentionMarks::Issued(Lsn commit, CommitTime time, uint64_t bytes) {
-  newest_ = {commit, time, newest_.log_bytes + bytes};
+void RetentionMarks::Issued(Lsn commit, CommitTime time, CommitSize size) {
+  newest_ = {commit, time, newest_.log_bytes + size.log_bytes};
+  obsolete_bytes_ += size.obsolete_bytes;
+  if (obsolete_bytes_ > negligible_bytes_) {
+    adding_since_ = commit;
+    obsolete_bytes_ = 0;
+  }
   if (pending_.has_value()) return;
   if (kept_.empty() || IsStepFrom(kept_.back())) pending_ = newest_;
 }
@@ -60,17 +86,17 @@ Lsn RetentionMarks::FloorByBytes() const {
   for (const RetentionMark& mark : kept_) {
     if (newest_.log_bytes - mark.log_bytes >= log_limit_bytes()) floor = mark.lsn;
   }
-  return floor;
+  return is_automatic() ? std::min(floor, adding_since_) : floor;
 }
 
 uint64_t RetentionMarks::log_limit_bytes() const {
-  const bool is_automatic = retention_.log_bytes == quorum::Retention::kAutomaticLog;
-  return is_automatic ? automatic_limit_ : retention_.log_bytes;
+  return is_automatic() ? automatic_limit_ : retention_.log_bytes;
 }
 
 Lsn RetentionMarks::FollowDisks(const quorum::Headroom& headroom) {
   constexpr uint64_t kLeast = quorum::Retention::kAutomaticLog;
   if (headroom.until_low == UINT64_MAX) return Lsn::None();  // the nodes report nothing
+  negligible_bytes_ = std::max(negligible_bytes_, headroom.margin() / 8);
   const bool is_nearly_low = headroom.until_low <= headroom.margin();
   automatic_limit_ = is_nearly_low ? std::min(kLeast, headroom.until_low)
                                    : std::max(kLeast, headroom.until_low / 2);

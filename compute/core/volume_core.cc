@@ -166,11 +166,7 @@ void VolumeCore::On(const quorum::SubmitMtr& submit, Instant now, Effects& out) 
     out.emplace_back(quorum::MtrBlocked{.tag = submit.tag});
     return Drain(now, out);
   }
-  uint64_t bytes = 0;
-  for (const quorum::PageChange& change : submit.changes) {
-    bytes += quorum::kRecordHeaderBytes + change.payload.size();
-  }
-  submitting_ = Submitting{ordered.commit_time, bytes};
+  submitting_ = Submitting{ordered.commit_time, SizeOfCommit(submit)};
   Feed(ordered, now, out);
 }
 
@@ -398,7 +394,7 @@ void VolumeCore::Got(quorum::Send& send, Instant, Effects& out) {
 }
 
 void VolumeCore::Got(quorum::MtrIssued& issued, Instant, Effects& out) {
-  marks_.Issued(issued.commit_lsn, submitting_.time, submitting_.bytes);
+  marks_.Issued(issued.commit_lsn, submitting_.time, submitting_.size);
   out.emplace_back(issued);
 }
 

@@ -407,7 +407,7 @@ class VolumeCore {
   bool retaining_ = false;  // a Retain is on its way
   struct Submitting {
     CommitTime time;
-    uint64_t bytes = 0;
+    CommitSize size;
   };
   Submitting submitting_;  // the MTR that the writer is given
   quorum::Growth growth_;

@@ -84,6 +84,7 @@ Answer<Done> FileSystem::Open(FileTime now) {
     }
   }
   is_open_ = true;
+  used_pages_taken_ = static_cast<int64_t>(superblock_.used_pages);
   // Formatting takes a few pages, so it is allowed on full disks.
   Operation operation = Begin(is_new ? Purpose::kFree : Purpose::kRead);
   if (is_new) Format(operation, now);
@@ -176,7 +177,11 @@ Answer<bool> FileSystem::Tidy() {
   return {error, has_given_up_ || !is_tidy_};
 }
 
-bool FileSystem::TakeChanges(Mtr& mtr, Scope scope) { return store_.TakeChanges(mtr, scope); }
+bool FileSystem::TakeChanges(Mtr& mtr, Scope scope) {
+  const auto used_pages = static_cast<int64_t>(superblock_.used_pages);
+  mtr.set_growth_pages(used_pages - std::exchange(used_pages_taken_, used_pages));
+  return store_.TakeChanges(mtr, scope);
+}
 
 void FileSystem::ChangesTaken() { store_.ChangesTaken(); }
 

@@ -130,6 +130,7 @@ class FileSystem {
   const FileSystemOptions options_;
   mutable PageStore store_;
   Superblock superblock_;
+  int64_t used_pages_taken_ = 0;  // as of the last TakeChanges
   bool is_open_ = false;
   quorum::SpaceState disk_state_ = quorum::SpaceState::kOk;
   std::string problem_;

@@ -51,8 +51,9 @@ struct SubmitMtr {
   uint64_t tag = 0;  // given back in MtrIssued / MtrBlocked
   std::span<const PageChange> changes;
   CommitTime commit_time;
-  size_t behind = 0;   // how many stand in line to commit after it: a hint, see SealPacer
-  size_t clients = 1;  // how many wait for it; also a hint
+  size_t behind = 0;         // how many stand in line to commit after it: a hint, see SealPacer
+  size_t clients = 1;        // how many wait for it; also a hint
+  int64_t growth_bytes = 0;  // of the engine's data; only retention looks at it
 };
 
 // Whoever would commit next waits until what is ordered is durable: until then nothing is held

@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <string>
+#include <vector>
+
 #include "compute/core/commit_clock.h"
 
 namespace hexad::compute {
@@ -22,7 +26,7 @@ Written Write(RetentionMarks& marks, int64_t milliseconds, uint64_t bytes) {
   Written written;
   for (int64_t i = 1; i <= milliseconds; ++i) {
     const Lsn commit(static_cast<uint64_t>(i));
-    marks.Issued(commit, CommitTime(i * kMillisecond), bytes);
+    marks.Issued(commit, CommitTime(i * kMillisecond), {bytes, bytes});
     if (const auto retain = marks.Due(commit, CommitClock::kMoment)) {
       ++written.times;
       written.from = retain->from;
@@ -75,6 +79,30 @@ TEST(RetentionMarks, AnAutomaticLogLimitFollowsTheDisksAndGivesWayBeforeWritesDo
   EXPECT_EQ(marks.log_limit_bytes(), 5 * kGiB) << "a user's limit stays";
 }
 
+TEST(RetentionMarks, ALoadThatFillsTheDisksCanBeUndoneButADeletionFreesThem) {
+  constexpr uint64_t kMiB = 1 << 20;
+  const quorum::Headroom low = quorum::DiskSpace{1024 * kMiB, 1024 * kMiB}.headroom();
+  const std::string page(kMiB, 'x');
+  const quorum::PageChange added{PageNo(1), quorum::RecordKind::kNewPage, Lsn::None(), page};
+  const quorum::PageChange freed{PageNo(1), quorum::RecordKind::kNewPage, Lsn::None(), {}};
+  RetentionMarks marks = Marks();
+  uint64_t commits = 0;
+  const auto commit = [&](const quorum::PageChange& change, int64_t growth_mib) {
+    const Lsn lsn(++commits);
+    const CommitTime time(static_cast<int64_t>(commits) * 1000 * kMillisecond);
+    marks.Issued(lsn, time, SizeOfCommit({1, {&change, 1}, time, 0, 1, growth_mib << 20}));
+    return std::max(marks.Due(lsn, CommitClock::kMoment).value().from, marks.FollowDisks(low));
+  };
+  for (int i = 0; i < 2'000; ++i) ASSERT_EQ(commit(added, 1), Lsn::None());
+  EXPECT_EQ(commit(freed, -100), Lsn(2'001));
+  for (int i = 0; i < 64; ++i) ASSERT_EQ(commit(added, 0), Lsn(2'001)) << "up to 64 MiB may stay";
+  EXPECT_EQ(commit(added, 0), Lsn(2'066));
+
+  const std::vector<quorum::PageChange> table(20'000, freed);
+  EXPECT_GT(SizeOfCommit({1, table, {}}).obsolete_bytes, 64 * kMiB) << "DynamoDB reports no growth";
+  EXPECT_EQ(commit({PageNo(1), quorum::RecordKind::kTruncate, Lsn::None(), {}}, 0), Lsn(2'067));
+}
+
 // A year passes between two commits: the cluster was stopped, or the clock has jumped.
 TEST(RetentionMarks, ALongPauseCountsAsOneStep) {
   RetentionMarks marks = Marks();
@@ -84,7 +112,8 @@ TEST(RetentionMarks, ALongPauseCountsAsOneStep) {
   Lsn from;
   const auto commit_after_the_pause = [&](uint64_t first, uint64_t last) {
     for (uint64_t i = first; i <= last; ++i) {
-      marks.Issued(Lsn(i), CommitTime((year_ms + static_cast<int64_t>(i)) * kMillisecond), 100);
+      marks.Issued(Lsn(i), CommitTime((year_ms + static_cast<int64_t>(i)) * kMillisecond),
+                   {100, 100});
       if (const auto retain = marks.Due(Lsn(i), CommitClock::kMoment)) from = retain->from;
     }
   };
@@ -104,14 +133,14 @@ TEST(RetentionMarks, AShorterWindowTakesEffectAtOnce) {
 // The marks of a time that was wrong do not keep those of the right time from being set, or passed.
 TEST(RetentionMarks, AfterAClockThatWasAheadTimesCountAnew) {
   RetentionMarks marks = Marks();
-  marks.Issued(Lsn(1), CommitTime(int64_t{86'400'000} * kMillisecond), 100);
+  marks.Issued(Lsn(1), CommitTime(int64_t{86'400'000} * kMillisecond), {100, 100});
   ASSERT_TRUE(marks.Due(Lsn(1), CommitClock::kMoment).has_value());
   quorum::Retention retention;
   retention.window_ms = 3'000;
   marks.SetRetention(retention);
   Lsn from;
   for (uint64_t i = 2; i <= 10'000; ++i) {
-    marks.Issued(Lsn(i), CommitTime(static_cast<int64_t>(i) * kMillisecond), 100);
+    marks.Issued(Lsn(i), CommitTime(static_cast<int64_t>(i) * kMillisecond), {100, 100});
     if (const auto retain = marks.Due(Lsn(i), CommitClock::kMoment)) from = retain->from;
   }
   EXPECT_GE(from, Lsn(5'000));

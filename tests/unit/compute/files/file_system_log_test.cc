@@ -40,6 +40,17 @@ class FileSystemLog : public testing::Test {
   Ino file;
 };
 
+TEST_F(FileSystemLog, AnMtrSaysByHowManyPagesTheFilesGrew) {
+  Count();
+  volume.growth_pages = 0;
+  Write(file, 0, std::string(10 * kBlock, 'a'));
+  Count();
+  EXPECT_EQ(volume.growth_pages, 10);
+  Write(file, 0, std::string(10 * kBlock, 'b'));
+  Count();
+  EXPECT_EQ(volume.growth_pages, 10) << "an overwrite adds none";
+}
+
 // 200 times in a second a database adds a record of 100 bytes to its log's last block, and syncs.
 TEST_F(FileSystemLog, ABlockThatIsWrittenAgainCostsWhatChangedInIt) {
   for (uint64_t at = 0; at < 100; ++at) Write(file, at * kBlock, std::string(kBlock, 'o'));

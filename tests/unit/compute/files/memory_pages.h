@@ -18,6 +18,7 @@ struct MemoryPages {
   uint64_t reads = 0;
   uint64_t log_bytes = 0;  // of changes, without the headers of records
   uint64_t records = 0;    // pages that changed, each once an MTR
+  int64_t growth_pages = 0;
 
   std::string Read(PageNo page) {
     ++reads;
@@ -26,6 +27,7 @@ struct MemoryPages {
   }
   void Apply(const Mtr& mtr) {
     PageNo last(UINT32_MAX);
+    growth_pages += mtr.growth_pages();
     for (const Mtr::Change& change : mtr.changes()) {
       std::string& page = pages.try_emplace(change.page, page_size, '\0').first->second;
       if (change.length == 0) page.assign(page_size, '\0');  // Clear
