@@ -10,6 +10,9 @@
 #include "utils/rel.h"
 #include "utils/wait_event.h"
 
+// Once the server has scattered blocks to read, it asks for those of so many frames at a time.
+enum { kFramesAhead = 16 };
+
 struct FrameReader {
   Relation table;
   const char* refusal;
@@ -20,8 +23,11 @@ struct FrameReader {
   int32_t scan;  // in that file, or 0
   union ScanReadRequest received;
   int received_bytes;
-  int taken_bytes;  // of those
-  StringInfoData result;
+  int taken_bytes;            // of those
+  Frame queue[kFramesAhead];  // a ring of the received frames; each place keeps its `result`
+  int first_queued;
+  int queued;
+  bool is_prefetching;
   MemoryContextCallback at_reset;
 };
 
@@ -79,8 +85,8 @@ static const char* StartScan(FrameReader* reader) {
 }
 
 // Replaces `result` with the next bytes. False if the mount has forgotten the scan.
-static bool ReadBytes(FrameReader* reader, uint32 count) {
-  resetStringInfo(&reader->result);
+static bool ReadBytes(FrameReader* reader, uint32 count, StringInfo result) {
+  resetStringInfo(result);
   while (count > 0) {
     if (reader->taken_bytes == reader->received_bytes) {
       CHECK_FOR_INTERRUPTS();
@@ -96,7 +102,7 @@ static bool ReadBytes(FrameReader* reader, uint32 count) {
       reader->taken_bytes = 0;
     }
     const int part = Min(count, (uint32)(reader->received_bytes - reader->taken_bytes));
-    appendBinaryStringInfo(&reader->result, reader->received.bytes + reader->taken_bytes, part);
+    appendBinaryStringInfo(result, reader->received.bytes + reader->taken_bytes, part);
     reader->taken_bytes += part;
     count -= part;
   }
@@ -105,11 +111,11 @@ static bool ReadBytes(FrameReader* reader, uint32 count) {
 
 static bool ReadFromMount(FrameReader* reader, Frame* out) {
   struct ScanFrame header;
-  if (!ReadBytes(reader, sizeof header)) return false;
-  memcpy(&header, reader->result.data, sizeof header);
+  if (!ReadBytes(reader, sizeof header, out->result)) return false;
+  memcpy(&header, out->result->data, sizeof header);
   if (header.blocks == 0 || header.blocks > out->blocks)
     elog(ERROR, "the mount sent a frame of %u blocks", header.blocks);
-  if (!ReadBytes(reader, header.result_bytes)) return false;
+  if (!ReadBytes(reader, header.result_bytes, out->result)) return false;
   out->blocks = header.blocks;
   out->node = header.node;
   return true;
@@ -123,16 +129,16 @@ FrameReader* NewFrameReader(Relation table, const StringInfoData* program, const
   reader->start.program_bytes = refusal == NULL ? program->len : 0;
   memcpy(reader->start.program, program->data, reader->start.program_bytes);
   reader->file = -1;
-  initStringInfo(&reader->result);
+  for (int i = 0; i < kFramesAhead; ++i) reader->queue[i].result = makeStringInfo();
   reader->at_reset = (MemoryContextCallback){.func = EndScan, .arg = reader};
   MemoryContextRegisterResetCallback(CurrentMemoryContext, &reader->at_reset);
   return reader;
 }
 
-bool ReadFrame(FrameReader* reader, Frame* out) {
+static bool ReceiveFrame(FrameReader* reader, Frame* out) {
   const BlockNumber left = BlocksLeftInSegment(reader);
   if (left == 0) return false;
-  *out = (Frame){reader->next_block, left, kScanNoNode, &reader->result, NULL};
+  *out = (Frame){reader->next_block, left, kScanNoNode, out->result, NULL};
   for (;;) {
     if (reader->scan == 0) out->refusal = StartScan(reader);
     if (out->refusal != NULL || ReadFromMount(reader, out)) break;
@@ -140,5 +146,33 @@ bool ReadFrame(FrameReader* reader, Frame* out) {
   }
   reader->next_block += out->blocks;
   if (out->blocks == left) EndScan(reader);
+  return true;
+}
+
+// Scattered blocks would each wait for a round trip. The kernel reads dense ones ahead by itself.
+static void PrefetchScattered(FrameReader* reader, const Frame* frame) {
+  if (frame->node == kScanNoNode || (BlockNumber)frame->result->len < frame->blocks) return;
+  const char* verdicts = frame->result->data;
+  BlockNumber wanted = 0;
+  for (BlockNumber i = 0; i < frame->blocks; ++i) wanted += verdicts[i] == kScanReadHere;
+  if (wanted == 0 || wanted > frame->blocks / 2) return;
+  reader->is_prefetching = true;
+  for (BlockNumber i = 0; i < frame->blocks; ++i) {
+    if (verdicts[i] == kScanReadHere)
+      PrefetchBuffer(reader->table, MAIN_FORKNUM, frame->first_block + i);
+  }
+}
+
+bool ReadFrame(FrameReader* reader, Frame* out) {
+  while (reader->queued < (reader->is_prefetching ? kFramesAhead : 1)) {
+    Frame* frame = &reader->queue[(reader->first_queued + reader->queued) % kFramesAhead];
+    if (!ReceiveFrame(reader, frame)) break;
+    ++reader->queued;
+    PrefetchScattered(reader, frame);
+  }
+  if (reader->queued == 0) return false;
+  *out = reader->queue[reader->first_queued];
+  reader->first_queued = (reader->first_queued + 1) % kFramesAhead;
+  --reader->queued;
   return true;
 }

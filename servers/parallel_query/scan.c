@@ -120,18 +120,6 @@ static void TakeTotals(ScanNode* scan) {
   }
 }
 
-// Scattered blocks would each wait for a round trip. The kernel reads dense ones ahead by itself.
-static void PrefetchScattered(ScanNode* scan) {
-  const Frame* frame = &scan->frame;
-  BlockNumber wanted = 0;
-  for (BlockNumber i = 0; i < frame->blocks; ++i) wanted += scan->verdicts[i] == kScanReadHere;
-  if (wanted > frame->blocks / 2) return;
-  for (BlockNumber i = 0; i < frame->blocks; ++i) {
-    if (scan->verdicts[i] != kScanReadHere) continue;
-    PrefetchBuffer(scan->base.ss.ss_currentRelation, MAIN_FORKNUM, frame->first_block + i);
-  }
-}
-
 static bool StartFrame(ScanNode* scan) {
   if (scan->verdicts != NULL) pq_getmsgend(scan->frame.result);
   scan->verdicts = NULL;
@@ -144,7 +132,6 @@ static bool StartFrame(ScanNode* scan) {
   scan->result_bytes += frame->result->len;
   scan->verdicts = pq_getmsgbytes(frame->result, (int)frame->blocks);
   if (scan->wants_totals) TakeTotals(scan);
-  PrefetchScattered(scan);
   return true;
 }
 
