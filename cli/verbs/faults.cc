@@ -267,8 +267,9 @@ void AddWipe(CLI::App& app, Session& session) {
 void AddFault(CLI::App& app, Session& session, Action action, const char* description) {
   CLI::App* verb = app.add_subcommand(launcher::NameOf(action), description);
   auto options = std::make_shared<FaultOptions>();
-  verb->add_option("TARGET", options->target,
-                   "Processes or zones, comma-separated: n3,az:b,compute,standby-1,bench")
+  verb->add_option(
+          "TARGET", options->target,
+          "Processes, zones or a server's volume, comma-separated: n3,az:b,compute,standby-1,shop")
       ->required();
   if (action == Action::kKill || action == Action::kPause) AddForOption(*verb, options->length);
   verb->add_flag("--dry-run", options->dry_run,

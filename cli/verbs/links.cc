@@ -89,7 +89,9 @@ absl::Status RunPlan(const Session& session, const Planner& planner, const Conse
   NoteFaults(session, *launcher, fault);
   if (!done.ok()) return done;
   // The console has a button for it.
-  if (!session.hear) {
+  const bool only_removes = fault.what == "slow" &&
+                            fault.disk_us + fault.net_us + fault.jitter_us + fault.bytes_per_s == 0;
+  if (!session.hear && !only_removes) {
     session.Say(absl::StrCat(
         length ? "it ends in " + DurationText(*length) + ", or with:  " : "end it with:  ",
         process::Command({"heal"})));
@@ -148,7 +150,8 @@ void AddSlow(CLI::App& app, Session& session) {
   auto flags = std::make_shared<SlowFlags>();
   auto consent = std::make_shared<Consent>();
   verb->add_option("TARGET", flags->target,
-                   "Processes or zones, comma-separated: n3,az:b,compute,bench")
+                   "Processes, zones or a server's volume, comma-separated: n3,az:b,compute,shop; "
+                   "all mounts share the links of bench")
       ->required();
   verb->add_option("--disk", flags->disk,
                    "Delay added to each fsync, such as 50ms; 0ms removes it");
