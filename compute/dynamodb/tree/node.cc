@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "process/status_macros.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 
@@ -114,6 +115,15 @@ std::vector<Cell> Node::Cells() const {
   std::vector<Cell> cells(size());
   for (size_t i = 0; i < cells.size(); ++i) cells[i] = At(i);
   return cells;
+}
+
+absl::StatusOr<Node> ReadNode(Pager& pager, PageId page, size_t depth) {
+  constexpr size_t kMaxTreeDepth = 64;  // only a cycle is deeper
+  ASSIGN_OR_RETURN(const std::string* bytes, pager.Read(page));
+  const Node node(*bytes);
+  if (depth > kMaxTreeDepth || !node.IsValid() || (depth > 0 && node.size() == 0))
+    return DamagedPage(page);
+  return node;
 }
 
 size_t BytesOf(std::span<const Cell> cells) {

@@ -20,6 +20,8 @@ inline constexpr size_t kTreeNodeHeaderBytes = 20;
 inline constexpr size_t kNodeCapacity = kTablePageBytes - kTreeNodeHeaderBytes;
 // So that both halves of any split fit.
 inline constexpr size_t kMaxCellBytes = kNodeCapacity / 3;
+// A node with more is split, and two with more together are not merged.
+inline constexpr size_t kMostAfterRewrite = kNodeCapacity * 3 / 4;
 
 enum class NodeKind : uint8_t { kLeaf = 1, kInner = 2 };
 
@@ -51,6 +53,17 @@ class Node {
   const std::string* page_;
 };
 
+struct TreeStep {
+  PageId page;
+  Node node;
+  size_t index;
+
+  bool IsAt(std::string_view key) const { return index < node.size() && node.At(index).key == key; }
+};
+using TreeSteps = std::vector<TreeStep>;  // from the root
+
+// The root has depth 0.
+absl::StatusOr<Node> ReadNode(Pager& pager, PageId page, size_t depth);
 size_t BytesOf(std::span<const Cell> cells);
 
 // REQUIRES: they fit, and are not views of `page`. Keeps the counts.

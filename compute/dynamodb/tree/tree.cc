@@ -6,15 +6,13 @@
 #include <utility>
 
 #include "compute/dynamodb/tree/large_value.h"
+#include "compute/dynamodb/tree/merge.h"
 #include "process/status_macros.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 
 namespace hexad::dynamodb {
 namespace {
-
-// Only a cycle is deeper.
-constexpr size_t kMaxTreeDepth = 64;
 
 std::string ChildValue(PageId page) {
   std::string value;
@@ -65,19 +63,11 @@ absl::StatusOr<PageId> Tree::Create(Pager& pager) {
   return root;
 }
 
-absl::StatusOr<Node> Tree::ReadNode(PageId page, size_t depth) {
-  ASSIGN_OR_RETURN(const std::string* bytes, pager_.Read(page));
-  const Node node(*bytes);
-  if (depth > kMaxTreeDepth || !node.IsValid() || (depth > 0 && node.size() == 0))
-    return DamagedPage(page);
-  return node;
-}
-
-absl::StatusOr<Tree::Steps> Tree::Descend(std::string_view key) {
+absl::StatusOr<TreeSteps> Tree::Descend(std::string_view key) {
   Steps steps;
   steps.reserve(4);
   for (PageId page = root_;;) {
-    ASSIGN_OR_RETURN(const Node node, ReadNode(page, steps.size()));
+    ASSIGN_OR_RETURN(const Node node, ReadNode(pager_, page, steps.size()));
     steps.push_back({page, node, node.Find(key)});
     if (node.is_leaf()) return steps;
     page = node.ChildAt(steps.back().index);
@@ -100,7 +90,7 @@ absl::Status Tree::Prefetch(std::span<const std::string> keys) {
     for (const auto& [page, below] : level) pages.push_back(page);
     RETURN_IF_ERROR(pager_.Load(pages));
     for (const auto& [page, below] : std::exchange(level, {})) {
-      ASSIGN_OR_RETURN(const Node node, ReadNode(page, depth));
+      ASSIGN_OR_RETURN(const Node node, ReadNode(pager_, page, depth));
       if (node.is_leaf()) break;
       for (const std::string_view key : below) level[node.ChildAt(node.Find(key))].push_back(key);
     }
@@ -109,7 +99,7 @@ absl::Status Tree::Prefetch(std::span<const std::string> keys) {
 }
 
 absl::StatusOr<bool> Tree::Scan(KeyRange range, Visitor visit) {
-  ASSIGN_OR_RETURN(const Node root, ReadNode(root_, 0));
+  ASSIGN_OR_RETURN(const Node root, ReadNode(pager_, root_, 0));
   return ScanNode(root, 0, range, visit);
 }
 
@@ -136,7 +126,7 @@ absl::StatusOr<bool> Tree::ScanNode(Node node, size_t depth, KeyRange& range, Vi
       RETURN_IF_ERROR(pager_.Load(ahead));
       range.read_ahead = std::min(2 * range.read_ahead, KeyRange::kMaxReadAhead);
     }
-    ASSIGN_OR_RETURN(const Node child, ReadNode(node.ChildAt(nth(n)), depth + 1));
+    ASSIGN_OR_RETURN(const Node child, ReadNode(pager_, node.ChildAt(nth(n)), depth + 1));
     reads_ahead = child.is_leaf();
     ASSIGN_OR_RETURN(more, ScanNode(child, depth + 1, range, visit));
   }
@@ -171,7 +161,11 @@ absl::StatusOr<bool> Tree::Put(std::string_view key, std::string_view value) {
   }
   if (cell.bytes() > kMaxCellBytes) return absl::InternalError("an entry is too large for a tree");
   if (existed) {
-    if (ReplaceCell(pager_.Edit(leaf.page), leaf.index, cell)) return true;
+    const bool shrinks = cell.bytes() < leaf.node.At(leaf.index).bytes();
+    if (ReplaceCell(pager_.Edit(leaf.page), leaf.index, cell)) {
+      if (shrinks) RETURN_IF_ERROR(MergeThinNodes(pager_, steps));
+      return true;
+    }
     EraseCell(pager_.Edit(leaf.page), leaf.index);
   }
   RETURN_IF_ERROR(Insert(steps, cell));
@@ -187,7 +181,7 @@ absl::Status Tree::Insert(Steps& steps, const Cell& cell) {
   std::vector<Cell> cells = Node(copy).Cells();
   if (at.index > cells.size() || cells.empty()) return DamagedPage(at.page);
   cells.insert(cells.begin() + static_cast<ptrdiff_t>(at.index), cell);
-  if (BytesOf(cells) <= kNodeCapacity * 3 / 4) {
+  if (BytesOf(cells) <= kMostAfterRewrite) {
     WriteNode(page, at.node.kind(), cells);
     return absl::OkStatus();
   }
@@ -235,6 +229,7 @@ absl::StatusOr<bool> Tree::Erase(std::string_view key) {
   ASSIGN_OR_RETURN(Steps steps, Descend(key));
   if (!steps.back().IsAt(key)) return false;
   RETURN_IF_ERROR(EraseAt(steps));
+  RETURN_IF_ERROR(MergeThinNodes(pager_, steps));
   return true;
 }
 

@@ -1,5 +1,5 @@
 // A B+ tree of byte strings with a fixed root page. It is built to write little log: a split copies
-// half a node, and nodes are freed when they are empty but never merged.
+// half a node, and two nodes merge only if the result leaves room for more.
 //
 // Its pages keep nothing of an erased entry or a replaced value. In particular, a separator is always
 // a prefix of the first key after it.
@@ -69,18 +69,9 @@ class Tree {
   absl::Status ChangeCounts(Counts removed, Counts added);
 
  private:
-  struct Step {
-    PageId page;
-    Node node;
-    size_t index;
+  using Step = TreeStep;
+  using Steps = TreeSteps;
 
-    bool IsAt(std::string_view key) const {
-      return index < node.size() && node.At(index).key == key;
-    }
-  };
-  using Steps = std::vector<Step>;  // from the root
-
-  absl::StatusOr<Node> ReadNode(PageId page, size_t depth);
   absl::StatusOr<Steps> Descend(std::string_view key);
   absl::StatusOr<bool> ScanNode(Node node, size_t depth, KeyRange& range, Visitor visit);
   absl::Status Insert(Steps& steps, const Cell& cell);
