@@ -5,6 +5,7 @@ hexad_library(hexad_cli
               SOURCES sqlite/file_server.cc sqlite/read_lease.cc
               LINK hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11 PkgConfig::libpq
                    PkgConfig::mariadb civetweb::civetweb absl::str_format SQLite::SQLite3 ZLIB::ZLIB
+                   PkgConfig::libdeflate hexad_dynamodb_host
               OWN_NAMES Round)
 
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -137,6 +137,9 @@ struct VolumeStatus {
   Lsn unconfirmed_to = {};
   uint64_t log_limit_bytes = 0;  // in force now: a writer's automatic limit follows the disks
 
+  bool is_branch = false;  // these two are as in VolumePolicy
+  int64_t past_copy_ms = 0;
+
   // Nothing unless that limit, and not age, has moved the retention floor. Then it is how far the
   // retained commits reach back from the newest.
   std::optional<Duration> ShortenedWindow() const;

@@ -67,6 +67,15 @@ struct HostedTables {
   std::vector<std::string> volumes = {};  // that `hexad up` creates
 };
 
+// Who else reaches a local cluster's DynamoDB, by `hexad dynamodb --listen`.
+struct TablesListener {
+  std::string address = {};  // HOST:PORT; empty: none
+  bool is_loopback = true;   // otherwise the cluster does not check the clients' users
+  bool has_keys = false;     // at every address
+
+  bool operator==(const TablesListener&) const = default;
+};
+
 // What `hexad init` decided. A local cluster has no hosts.
 struct Deployment {
   std::vector<HostRecord> hosts;
@@ -122,6 +131,7 @@ struct ClusterRecord {
   bool three_copies = false;  // new volumes get a quorum of 2 of 3, unless they name one
   // Of the endpoint, which clients use, and of each compute and replica, from the first `hexad dynamodb`.
   std::vector<ListenerRecord> dynamodb = {};
+  TablesListener dynamodb_listener = {};
 
   // systemd runs the processes on other machines, and this is the administrator's directory.
   bool on_hosts() const { return !deployment.hosts.empty(); }

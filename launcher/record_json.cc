@@ -60,6 +60,12 @@ void ListenerFields(JsonValue json, ListenerRecord& listener) {
   json.Field("address", listener.address);
 }
 
+void TablesListenerFields(JsonValue json, TablesListener& listener) {
+  json.Field("address", listener.address);
+  json.Field("loopback", listener.is_loopback);
+  json.Field("keys", listener.has_keys);
+}
+
 void RosterNodeFields(JsonValue json, quorum::RosterNode& seat) {
   json.Field("id", seat.node);
   json.Field("az", seat.az);
@@ -128,6 +134,8 @@ void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
   if (!record.replicas.empty()) json.Field("reader_sql", record.reader_sql);
   if (json.is_reading() || record.three_copies) json.Defaulted("three_copies", record.three_copies);
   json.OmittedIfEmpty("dynamodb", record.dynamodb, ListOf(ListenerFields));
+  json.OmittedIf(record.dynamodb_listener == TablesListener(), "dynamodb_listener",
+                 record.dynamodb_listener, TablesListenerFields);
   json.OmittedIfEmpty("founders", record.founders, ListOf(NodeRecordFields));
   json.OmittedIfEmpty("roster", record.roster, ListOf(RosterNodeFields));
   if (record.format == kHostsRecordFormat) {

@@ -24,12 +24,15 @@
 namespace hexad::launcher {
 namespace {
 
-void AddDynamodbFlags(const ClusterRecord& record, const std::string& process,
+void AddDynamodbFlags(const ClusterDir& dir, const std::string& process,
                       std::vector<std::string>& command) {
+  const ClusterRecord& record = dir.record();
   const std::string address = DynamodbAddressOf(record, process);
   if (address.empty()) return;
   command.insert(command.end(), {"--dynamodb", address, "--dynamodb-writer",
                                  DynamodbAddressOf(record, kEndpoint)});
+  if (record.dynamodb_listener.has_keys)
+    command.insert(command.end(), {"--dynamodb-keys", DynamodbKeysFileOf(dir)});
 }
 
 std::vector<std::string> WithCacheFlags(const LocalCluster& launcher,
@@ -61,7 +64,7 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
     command.insert(command.end(),
                    {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
   }
-  AddDynamodbFlags(launcher.record(), compute.id, command);
+  AddDynamodbFlags(launcher.dir(), compute.id, command);
   if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
   return command;
 }
@@ -88,7 +91,7 @@ std::vector<std::string> ReplicaCommandLine(const LocalCluster& launcher,
                                       absl::StrJoin(writers, " or "),
                                       "--backtrack-file",
                                       launcher.dir().backtrack_file()};
-  AddDynamodbFlags(launcher.record(), replica.id, command);
+  AddDynamodbFlags(launcher.dir(), replica.id, command);
   return command;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/dynamodb/commands.h"
 
+#include <array>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -7,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "cli/dynamodb/export.h"
 #include "cli/dynamodb/import.h"
 #include "cli/dynamodb/join_regions.h"
 #include "cli/dynamodb/remove_region.h"
@@ -34,13 +36,13 @@ std::vector<std::string> OtherUrls(const launcher::ClusterRecord& record,
 
 // The standard output is a shell script, so progress goes to the standard error.
 absl::Status RunDynamodb(const Session& session, const std::string& volume,
-                         std::optional<bool> throttles) {
+                         std::optional<bool> throttles, const launcher::AccessChange& change) {
   ASSIGN_OR_RETURN(const launcher::Launcher opened, session.OpenCluster());
   launcher::LauncherOptions options = opened.options();
   options.say = [](const std::string& line) { std::cerr << line << "\n"; };
   launcher::Launcher launcher(opened.dir(), options);
   RETURN_IF_ERROR(launcher::PrepareName(launcher, volume));
-  ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher, volume));
+  ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher, volume, change));
   ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, launcher::DynamodbAccessOf(launcher.dir()));
   if (throttles.has_value()) {
     dynamodb::ApiClient api(access, volume);
@@ -49,13 +51,16 @@ absl::Status RunDynamodb(const Session& session, const std::string& volume,
   std::vector<std::string> others = OtherUrls(launcher.record(), access, volume);
   std::erase(others, url);
   const bool has_tls = !access.ca_file.empty();
+  const launcher::TablesListener& listener = launcher.record().dynamodb_listener;
   if (session.json) {
-    session.Print({{"volume", volume},
-                   {"url", url},
-                   {"other_urls", others},
-                   {"access_key_id", access.key_id},
-                   {"secret_access_key", access.secret},
-                   {"ca_file", has_tls ? nlohmann::ordered_json(access.ca_file) : nullptr}});
+    session.Print(
+        {{"volume", volume},
+         {"url", url},
+         {"other_urls", others},
+         {"listen", listener.address.empty() ? nullptr : nlohmann::ordered_json(listener.address)},
+         {"access_key_id", access.key_id},
+         {"secret_access_key", access.secret},
+         {"ca_file", has_tls ? nlohmann::ordered_json(access.ca_file) : nullptr}});
     return absl::OkStatus();
   }
   const std::string ca = process::Quoted(access.ca_file);
@@ -67,6 +72,12 @@ absl::Status RunDynamodb(const Session& session, const std::string& volume,
   if (has_tls) std::cout << "export AWS_CA_BUNDLE=" << ca << " NODE_EXTRA_CA_CERTS=" << ca << "\n";
   for (const std::string& other : others)
     std::cout << (has_tls ? "# Also at:  " : "# Replica:  ") << other << "\n";
+  if (!listener.address.empty()) {
+    const bool is_open = !listener.is_loopback && !listener.has_keys;
+    std::cout << "# Listens at " << listener.address
+              << (is_open ? ", open to all who reach it" : "") << "; the URL's path is /" << volume
+              << "\n";
+  }
   std::cout << "# Try:  aws dynamodb list-tables --endpoint-url " << url << "\n";
   return absl::OkStatus();
 }
@@ -82,11 +93,12 @@ CLI::App* WithVolume(CLI::App* command, const VolumeName& volume) {
 
 void AddImport(CLI::App& verb, Session& session, const VolumeName& volume) {
   CLI::App* command = WithVolume(
-      verb.add_subcommand("import", "Create a table from an export in DynamoDB JSON"), volume);
+      verb.add_subcommand("import",
+                          "Create a table from an export in DynamoDB JSON, or from another server"),
+      volume);
   const auto options = std::make_shared<ImportOptions>();
   command->add_option("TABLE", options->table, "Name of the new table")->required();
-  command->add_option("DIR", options->path, "The export's directory, or one of its data files")
-      ->required();
+  command->add_option("DIR", options->path, "The export's directory, or one of its data files");
   command
       ->add_option("--key", options->key,
                    "Partition key and optional sort key, with type S, N or B")
@@ -98,9 +110,67 @@ void AddImport(CLI::App& verb, Session& session, const VolumeName& volume) {
                    "Output of aws dynamodb describe-table, for keys, indexes and stream")
       ->type_name("FILE")
       ->excludes("--key");
+  command
+      ->add_option("--from", options->from,
+                   "Instead of DIR: copy the table and its definition from this endpoint, with the "
+                   "keys and region of the AWS_ variables")
+      ->type_name("URL")
+      ->excludes("DIR", "--key", "--definition");
+  command->add_option("--from-table", options->from_table, "Its name there (default: TABLE)")
+      ->type_name("NAME")
+      ->needs("--from");
   command->callback([&session, volume, options] {
+    if (options->path.empty() && options->from.empty()) throw CLI::RequiredError("DIR or --from");
     session.run = [&session, volume, options] { return RunImport(session, *volume, *options); };
   });
+}
+
+void AddExport(CLI::App& verb, Session& session, const VolumeName& volume) {
+  CLI::App* command = WithVolume(
+      verb.add_subcommand("export", "Write one state of a table to files in DynamoDB JSON"),
+      volume);
+  const auto options = std::make_shared<ExportOptions>();
+  command->add_option("TABLE", options->table, "Table name")->required();
+  command->add_option("DIR", options->path, "A new or empty directory")->required();
+  command
+      ->add_option("--at", options->at,
+                   "An LSN, a timestamp (2026-01-31T12:00:00Z), a relative time (-5m) or a "
+                   "snapshot; default: now")
+      ->type_name("WHEN");
+  command->callback([&session, volume, options] {
+    session.run = [&session, volume, options] { return RunExport(session, *volume, *options); };
+  });
+}
+
+// --NAME and --no-NAME.
+void AddSavedSwitch(CLI::App& verb, const std::string& name, std::optional<bool>& value,
+                    const std::array<std::string, 2>& help) {
+  CLI::Option* on = verb.add_flag_callback("--" + name, [&value] { value = true; }, help[0]);
+  verb.add_flag_callback("--no-" + name, [&value] { value = false; }, help[1])->excludes(on);
+}
+
+void AddAccessOptions(CLI::App& verb, launcher::AccessChange& change) {
+  verb.add_option("--listen", change.listen,
+                  "Also serve at this address, as for other containers; unless it is loopback, add "
+                  "--keys or --no-keys")
+      ->type_name("HOST:PORT|none");
+  AddSavedSwitch(verb, "keys", change.has_keys,
+                 {"Require the access keys in the cluster's file dynamodb.keys, at every address",
+                  "Accept any access key"});
+  verb.add_option("--allow-host", change.allowed_hosts,
+                  "Without keys, also accept these host names in the URL; replaces the saved list")
+      ->type_name("NAME,...|none")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  verb.add_option("--allow-origin", change.allowed_origins,
+                  "Accept requests from the web pages of these origins; replaces the saved list")
+      ->type_name("ORIGIN,...|none")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  AddSavedSwitch(
+      verb, "encrypted-disks", change.has_encrypted_disks,
+      {"Declare that the storage nodes' disks are encrypted, so that SSESpecification is accepted",
+       "Withdraw that declaration"});
 }
 
 void AddTop(CLI::App& verb, Session& session, const VolumeName& volume) {
@@ -157,21 +227,26 @@ void AddDynamodb(CLI::App& app, Session& session) {
   const auto volume = std::make_shared<std::string>("dynamodb");
   verb->add_option("VOLUME", *volume,
                    "Volume name, created if it does not exist (default: dynamodb)");
-  CLI::Option* on = verb->add_flag("--throttle")
-                        ->description("Apply AWS's throughput limits to this volume from now on");
-  CLI::Option* off =
-      verb->add_flag("--no-throttle")->description("Stop applying them")->excludes(on);
+  const auto throttles = std::make_shared<std::optional<bool>>();
+  AddSavedSwitch(
+      *verb, "throttle", *throttles,
+      {"Apply AWS's throughput limits to this volume from now on", "Stop applying them"});
+  const auto change = std::make_shared<launcher::AccessChange>();
+  AddAccessOptions(*verb, *change);
   AddImport(*verb, session, volume);
+  AddExport(*verb, session, volume);
   AddTop(*verb, session, volume);
   AddReplicate(*verb, session, volume);
-  verb->callback([&session, verb, volume, on, off] {
-    const auto throttles = *on || *off ? std::optional(!on->empty()) : std::nullopt;
+  verb->callback([&session, verb, volume, throttles, change] {
     if (verb->get_subcommands().empty()) {
-      session.run = [&session, volume, throttles] {
-        return RunDynamodb(session, *volume, throttles);
+      session.run = [&session, volume, throttles, change] {
+        return RunDynamodb(session, *volume, *throttles, *change);
       };
-    } else if (throttles.has_value()) {
-      throw CLI::ValidationError("--throttle and --no-throttle take no subcommand");
+      return;
+    }
+    for (const CLI::Option* option : verb->parse_order()) {
+      if (!option->get_positional())
+        throw CLI::ValidationError(option->get_name() + " takes no subcommand");
     }
   });
 }

@@ -19,10 +19,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr size_t kMaxExportFiles = 100'000;
-constexpr char kFileManifest[] = "manifest-files.json";
-constexpr char kSummaryManifest[] = "manifest-summary.json";
-
 absl::Status UnusableExport(
     const std::string& path, const std::string& why,
     const std::string& next = "copy the whole export again, with aws s3 sync") {
@@ -100,27 +96,28 @@ absl::StatusOr<std::vector<ExportFile>> FilesInManifest(const fs::path& manifest
 absl::StatusOr<std::vector<ExportFile>> FilesInDirectory(const std::string& directory) {
   const fs::path parent = fs::path(directory) / "..";
   std::error_code error;
-  if (fs::equivalent(directory, parent / "data", error) &&
-      fs::exists(parent / kFileManifest, error))
+  const bool is_data = fs::equivalent(directory, parent / "data", error);
+  if (is_data && fs::exists(parent / kFileManifest, error))
     return FilesInManifest(fs::weakly_canonical(parent / kFileManifest, error));
   ASSIGN_OR_RETURN(const std::set<fs::path> all, FilesBelow(directory));
-  bool is_from_aws = false;
+  bool needs_manifest = is_data && fs::exists(parent / kStartedFile, error);
   std::vector<fs::path> manifests;
   std::vector<ExportFile> files;
   for (const fs::path& path : all) {
     if (path.filename() == kFileManifest) manifests.push_back(path);
-    is_from_aws = is_from_aws || path.filename() == "_started" ||
-                  path.filename() == kSummaryManifest || path.filename() == "AWSDynamoDB";
-    const bool is_data =
+    needs_manifest = needs_manifest || path.filename() == kStartedFile ||
+                     path.filename() == kSummaryManifest || path.filename() == "AWSDynamoDB";
+    const bool has_items =
         path.extension() == ".json" || path.extension() == ".jsonl" || path.extension() == ".gz";
-    if (is_data && !path.filename().string().starts_with("manifest-")) files.push_back({path});
+    if (has_items && !path.filename().string().starts_with("manifest-")) files.push_back({path});
   }
   if (manifests.size() > 1)
     return UnusableExport(directory, "it has several exports",
                           "name one, such as " + process::Quoted(manifests.back().parent_path()));
   if (manifests.size() == 1) return FilesInManifest(manifests.front());
-  if (is_from_aws)
-    return UnusableExport(directory, "it lacks manifest-files.json, so it may lack data too");
+  if (needs_manifest)
+    return UnusableExport(directory, "it lacks manifest-files.json, so it may lack data too",
+                          "repeat the export, or copy all of it again");
   return files;
 }
 
@@ -144,6 +141,10 @@ absl::StatusOr<Export> FindExport(const std::string& path) {
     absl::StrAppend(&identity, fs::path(file.path).filename().string(), "/", file.bytes, "/",
                     fs::last_write_time(file.path, error).time_since_epoch().count(), "/");
   }
+  const fs::path definition =
+      fs::path(found.files.front().path).parent_path().parent_path() / kDefinitionFile;
+  if (found.files.front().items.has_value() && fs::exists(definition, error))
+    found.definition_file = definition;
   found.fingerprint = absl::BytesToHexString(dynamodb::KeyHash(identity));
   return found;
 }

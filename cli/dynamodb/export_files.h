@@ -1,4 +1,4 @@
-// Finds the data files of an export from AWS, in DynamoDB JSON.
+// Finds the data files of an export in DynamoDB JSON, from AWS or from Hexad.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,13 @@
 
 namespace hexad::cli {
 
+inline constexpr size_t kMaxExportFiles = 100'000;
+inline constexpr char kStartedFile[] = "_started";
+inline constexpr char kFileManifest[] = "manifest-files.json";
+inline constexpr char kSummaryManifest[] = "manifest-summary.json";
+// Only Hexad writes it. It has what DescribeTable returns, and the items are in the order of that table's tree.
+inline constexpr char kDefinitionFile[] = "table.json";
+
 struct ExportFile {
   std::string path;
   std::optional<uint64_t> items = {};  // by the manifest
@@ -19,7 +26,8 @@ struct ExportFile {
 struct Export {
   std::vector<ExportFile> files;
   uint64_t bytes = 0;
-  std::string fingerprint;  // of their names, sizes and times
+  std::string fingerprint;      // of their names, sizes and times
+  std::string definition_file;  // empty: it has none
 };
 
 // `path` is one file, or a directory with one manifest-files.json below it. Without that manifest,

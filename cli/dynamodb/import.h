@@ -1,4 +1,4 @@
-// hexad dynamodb import: a new table from an export. It stays CREATING until it has every item.
+// hexad dynamodb import: a new table from an export or a server. It stays CREATING until it has every item.
 #pragma once
 
 #include <string>
@@ -14,6 +14,8 @@ struct ImportOptions {
   std::string path;
   std::vector<std::string> key;  // NAME:TYPE
   std::string definition_file;
+  std::string from;        // a server's URL, instead of `path`
+  std::string from_table;  // empty: `table`
 };
 
 absl::Status RunImport(const Session& session, const std::string& volume,

@@ -28,6 +28,7 @@ absl::StatusOr<nlohmann::json> CallWithBody(dynamodb::ApiClient& api, std::strin
 void DropOnDemandThroughput(nlohmann::json& owner) {
   const nlohmann::json::json_pointer reads("/ProvisionedThroughput/ReadCapacityUnits");
   if (owner.contains(reads) && owner[reads] == 0) owner.erase("ProvisionedThroughput");
+  if (owner.contains("ProvisionedThroughput")) owner.erase("OnDemandThroughput");
 }
 
 }  // namespace
@@ -77,6 +78,11 @@ nlohmann::json CreateRequestOf(nlohmann::json definition, const std::string& tab
   if (!request.is_object()) request = nlohmann::json::object();
   request["TableName"] = table;
   request.erase("DeletionProtectionEnabled");  // an unfinished table must be removable
+  request.erase("MultiRegionConsistency");     // the new table has one region
+  request.erase("GlobalTableSettingsReplicationMode");
+  if (const nlohmann::json::json_pointer path("/TableClassSummary/TableClass");
+      request.contains(path))
+    request["TableClass"] = request[path];
   DropOnDemandThroughput(request);
   for (nlohmann::json& index : request["GlobalSecondaryIndexes"]) DropOnDemandThroughput(index);
   if (!request.contains("ProvisionedThroughput")) request["BillingMode"] = "PAY_PER_REQUEST";

@@ -92,6 +92,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"mysql"},
     {"redis"},
     {"dynamodb import"},
+    {"dynamodb export"},
     {"dynamodb top"},
     {"dynamodb replicate"},
     {"dynamodb"},

@@ -11,7 +11,8 @@ std::vector<std::string> ClientEnvironment(const ClientTarget& target) {
                                           "AWS_ENDPOINT_URL_DYNAMODB_STREAMS=" + url,
                                           "AWS_REGION=us-east-1", "AWS_DEFAULT_REGION=us-east-1"};
     if (!url.starts_with("https"))
-      variables.insert(variables.end(), {"AWS_ACCESS_KEY_ID=hexad", "AWS_SECRET_ACCESS_KEY=hexad"});
+      variables.insert(variables.end(), {"AWS_ACCESS_KEY_ID=" + target.key_id,
+                                         "AWS_SECRET_ACCESS_KEY=" + target.secret});
     return variables;
   }
   if (url.starts_with("redis")) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};

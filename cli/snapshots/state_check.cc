@@ -23,6 +23,7 @@
 #include "cli/servers/server_effects.h"
 #include "control/time_travel.h"
 #include "control/volume_policy.h"
+#include "launcher/dynamodb/addresses.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/servers/leftovers.h"
@@ -97,7 +98,8 @@ void StateCheck::Finish() { send(guardian_.get(), "\n", 1, MSG_NOSIGNAL); }
 absl::StatusOr<StateCheck::Client> StateCheck::ClientOfVolume() {
   if (launcher::HoldsTables(launcher_, clone_)) {
     ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher_, clone_));
-    return Client{ClientEnvironment({url, "", 0, ""}), ""};
+    ASSIGN_OR_RETURN(const auto access, launcher::DynamodbAccessOf(launcher_.dir()));
+    return Client{ClientEnvironment({url, "", 0, "", access.key_id, access.secret}), ""};
   }
   ASSIGN_OR_RETURN(const bool holds_files, control::HoldsFiles(launcher_.cluster(), clone_));
   if (holds_files || launcher_.record().on_hosts()) return Client{};

@@ -25,6 +25,7 @@
 #include "control/snapshots.h"
 #include "control/status/picture.h"
 #include "control/upgrade.h"
+#include "control/volume_policy.h"
 #include "control/volume_view.h"
 #include "launcher/dynamodb/serve_tables.h"
 #include "launcher/jobs/job_cluster.h"
@@ -190,6 +191,13 @@ void ShowClone(const Session& session, launcher::Launcher& launcher, const Clone
   session.Print(json);
 }
 
+// Otherwise each start of the compute would open it, which counts as a use.
+absl::Status ForgetIfExpiring(launcher::Launcher& launcher, const std::string& clone) {
+  if (std::ranges::count(launcher.record().clones, clone) == 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), clone));
+  return volume.policy.expire_ms == 0 ? absl::OkStatus() : launcher::ForgetClone(launcher, clone);
+}
+
 absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, CloneOptions& options,
                         launcher::BranchRequest& request) {
   ASSIGN_OR_RETURN(const auto endpoint, ParseEndpointFlags(options.branch.endpoint));
@@ -222,7 +230,7 @@ absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, Cl
     RETURN_IF_ERROR(jobs.EnsureRunner());
     session.Say(absl::StrCat("it expires after ", options.branch.expire, " without a client"));
   }
-  if (!options.branch.serve) return absl::OkStatus();
+  if (!options.branch.serve) return ForgetIfExpiring(launcher, options.name);
   ASSIGN_OR_RETURN(const auto server, launcher::ServeBranch(launcher, request.clone, endpoint));
   PrintRunningServer(session, server);
   return absl::OkStatus();
@@ -237,7 +245,7 @@ absl::Status CheckCanServe(const launcher::Launcher& launcher, const CloneOption
   if (launcher::HoldsTables(launcher, options.volume)) {
     return process::WrongUsage({"volume " + options.volume + " holds DynamoDB tables",
                                 "its clones are served at once, under their names",
-                                "omit --serve, --expire and the options of servers"});
+                                "omit --serve and the options of servers"});
   }
   return process::WrongUsage({"there is no database server on a volume " + options.volume,
                               "--serve starts one like the parent's",

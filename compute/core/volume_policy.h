@@ -41,8 +41,10 @@ struct VolumePolicy {
   // The last move or undrop. It is over once the name has another timeline than `moved_to`.
   TimelineId moved_from = {};
   TimelineId moved_to = {};
-  bool is_copy = false;                  // it began as a clone or restore; only kept from a move on
-  std::vector<VolumeEvent> events = {};  // the newest few
+  bool is_copy = false;  // it began as a clone or restore; only kept from a move on
+  // When a restore, or a clone of the past or of a snapshot, made it or its ancestor; 0: none did.
+  int64_t past_copy_ms = 0;
+  std::vector<VolumeEvent> events = {};       // the newest few
   std::optional<SnapshotInfo> snapshot = {};  // it is a snapshot, and no volume to its users
 
   bool operator==(const VolumePolicy&) const = default;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "backtrack/live_writer.h"
@@ -92,6 +93,11 @@ VolumePolicy PolicyOfClone(const CloneSpec& spec, const VolumeEntry& parent,
                    .created_ms = WallClockNow().value() / 1'000,
                    .id = spec.id,
                    .parent_id = source.has_value() ? source->volume_id : parent.id()});
+  // It belongs to the data, so a snapshot and a move also take it from their source.
+  policy.past_copy_ms = parent.policy.past_copy_ms;
+  const bool is_past = source.has_value() || !std::holds_alternative<backtrack::CloneNow>(spec.at);
+  if (is_past && !spec.policy.has_value())
+    policy.past_copy_ms = std::max(policy.created_ms, policy.past_copy_ms + 1);
   policy.rewinds = std::max(policy.rewinds, parent.policy.rewinds);
   if (policy.snapshot.has_value()) {
     policy.snapshot->timeline = source.has_value() ? source->timeline : parent.timeline;
@@ -173,6 +179,8 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   entry.policy.id = entry.id();
   entry.policy.snapshots_ms = options.snapshots_ms;
   entry.policy.max_bytes = options.max_bytes;
+  if (options.replication.role == quorum::VolumeRole::kRestoring)
+    entry.policy.past_copy_ms = entry.policy.created_ms;
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();

@@ -104,6 +104,7 @@ absl::StatusOr<std::string> MoveName(const std::string& now, const std::string& 
   entry.policy.moved_from = move.moved_from;
   entry.policy.moved_to = entry.timeline;
   entry.policy.is_copy = move.is_copy;
+  entry.policy.past_copy_ms = move.past_copy_ms;
   return EncodeEntry(entry);
 }
 

@@ -23,14 +23,21 @@ VolumeMode ModeOf(VolumeCore::Phase phase) {
   return VolumeMode::kFenced;
 }
 
+VolumeStatus StatusFromCatalog(const VolumeEntry& entry) {
+  VolumeStatus status;
+  status.name = entry.name;
+  status.is_branch = entry.policy.is_branch();
+  status.past_copy_ms = entry.policy.past_copy_ms;
+  return status;
+}
+
 }  // namespace
 
 VolumeStatus VolumeHost::Status() const {
   const Instant now = MonotonicNow();
   const absl::MutexLock lock(&mutex_);
   const VolumeCore& core = volume_.core();
-  VolumeStatus status;
-  status.name = entry_.name;
+  VolumeStatus status = StatusFromCatalog(entry_);
   status.epoch = core.epoch();
   status.sealed = core.sealed();
   if (begun_.first.number != 0 && begun_.first == status.epoch) status.epoch_began = begun_.second;

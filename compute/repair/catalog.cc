@@ -113,7 +113,8 @@ VolumePolicy PolicyOf(const v1::NameValue& wire) {
                       .rewinds = stored.rewinds(),
                       .moved_from = TimelineId(stored.moved_from()),
                       .moved_to = TimelineId(stored.moved_to()),
-                      .is_copy = stored.is_copy()};
+                      .is_copy = stored.is_copy(),
+                      .past_copy_ms = stored.past_copy_ms()};
   for (const auto& event : stored.events())
     policy.events.push_back({event.time_ms(), event.who(), event.what()});
   if (stored.has_snapshot()) policy.snapshot = SnapshotOf(stored.snapshot());
@@ -139,6 +140,7 @@ void SetPolicy(const VolumePolicy& policy, v1::NameValue& wire) {
   stored.set_moved_from(policy.moved_from.value());
   stored.set_moved_to(policy.moved_to.value());
   stored.set_is_copy(policy.is_copy);
+  stored.set_past_copy_ms(policy.past_copy_ms);
   stored.clear_events();
   for (const VolumeEvent& event : policy.events) {
     v1::NameValue::Policy::Event& added = *stored.add_events();

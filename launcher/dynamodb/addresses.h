@@ -14,6 +14,9 @@ namespace hexad::launcher {
 inline constexpr char kDynamodbKeysFile[] = "dynamodb.keys";
 
 bool ServesDynamodb(const ClusterRecord& record);
+std::string DynamodbKeysFileOf(const ClusterDir& dir);
+// With one key, which may write every volume.
+absl::Status CreateDynamodbKeysIfMissing(const ClusterDir& dir);
 // The id and secret of a key that may write every volume.
 absl::StatusOr<std::pair<std::string, std::string>> AdminAccessKey(const ClusterDir& dir);
 absl::StatusOr<dynamodb::ApiAccess> DynamodbAccessOf(const ClusterDir& dir);
@@ -24,5 +27,9 @@ absl::StatusOr<dynamodb::ApiAccess> LiveDynamodbAccessOf(const ClusterDir& dir);
 std::string DynamodbAddressOf(const ClusterRecord& record, const std::string& process);
 // Gives each of these processes an address, unless it has one. Replicas get the ports that are left.
 absl::Status AssignDynamodbAddresses(ClusterRecord& record);
+
+bool IsWildcardHost(const std::string& host);
+// Where this machine reaches the listener.
+std::string OwnAddressOf(const TablesListener& listener);
 
 }  // namespace hexad::launcher

@@ -51,20 +51,49 @@ absl::Status FormatTables(Launcher& launcher, const std::string& volume) {
   return launcher.client().WritePages(request, kTablesTimeout).status();
 }
 
-// A compute listens only if it had its address when it started.
-absl::Status RestartComputes(Launcher& launcher) {
+// A compute gets its address and its file of keys when it starts. Those with other keys stop before the
+// record changes, so that no listener ever leads to one that checks too little.
+absl::Status SaveAndRestart(Launcher& launcher, const ClusterRecord& record) {
+  const bool changes_keys =
+      record.dynamodb_listener.has_keys != launcher.record().dynamodb_listener.has_keys;
   ProcessNames outdated;
-  for (const auto& [process, text] : launcher.record().dynamodb) {
+  for (const auto& [process, text] : record.dynamodb) {
     if (process == kEndpoint) continue;
+    const ProcessState state = launcher.StateOf(process);
     const auto address = ParseAddress(text);
-    if (launcher.StateOf(process) == ProcessState::kUp && address && PortIsFree(address->port))
+    if (changes_keys ? state != ProcessState::kDown
+                     : state == ProcessState::kUp && address && PortIsFree(address->port))
       outdated.push_back(process);
   }
-  if (outdated.empty()) return absl::OkStatus();
-  launcher.options().say("restarting the compute once, to add DynamoDB; its SQL sessions end");
-  RETURN_IF_ERROR(launcher.Stop(outdated));
+  if (!outdated.empty()) {
+    launcher.options().say("restarting the compute once, for DynamoDB; its SQL sessions end");
+    RETURN_IF_ERROR(launcher.Stop(outdated));
+  }
+  RETURN_IF_ERROR(launcher.Save(record));
+  if (!record.dynamodb.empty()) RETURN_IF_ERROR(StartEndpoint(launcher, kCompute));
   for (const std::string& compute : outdated) RETURN_IF_ERROR(launcher.Start({compute}));
   return absl::OkStatus();
+}
+
+// Returns the volume's URL.
+absl::StatusOr<std::string> CheckServed(const Launcher& launcher, const std::string& volume,
+                                        const AccessChange& change) {
+  const ClusterRecord& record = launcher.record();
+  ASSIGN_OR_RETURN(dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
+  const dynamodb::HttpClient::Limits limits{.gives_up = launcher.options().interrupted};
+  dynamodb::ApiClient client(access, volume, limits);
+  if (const absl::Status checked = client.CheckHealth().status(); !checked.ok())
+    return process::Failed(absl::StatusCode::kUnavailable,
+                           DynamodbProblem(record, std::string(checked.message())));
+  if (change.listen.empty() || record.dynamodb_listener.address.empty())
+    return access.Url(client.address(), volume);
+  access.addresses = {OwnAddressOf(record.dynamodb_listener)};
+  const absl::Status listens = dynamodb::ApiClient(access, volume, limits).CheckHealth().status();
+  if (listens.ok()) return access.Url(client.address(), volume);
+  return process::Failed(absl::StatusCode::kUnavailable,
+                         {"DynamoDB is not served at " + record.dynamodb_listener.address,
+                          std::string(listens.message()),
+                          process::Command({"dynamodb", volume, "--listen", "HOST:PORT|none"})});
 }
 
 }  // namespace
@@ -73,7 +102,8 @@ bool HoldsTables(const Launcher& launcher, const std::string& volume) {
   return HasTables(launcher, volume).value_or(false);
 }
 
-absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume) {
+absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume,
+                                        const AccessChange& change) {
   RETURN_IF_ERROR(CheckVolumeName(volume));
   if (volume.starts_with(dynamodb::kBackupPrefix))
     return process::Refused({"the name " + volume + " is reserved for a backup", "",
@@ -86,6 +116,11 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   }
   RETURN_IF_ERROR(CheckIsNoGroup(launcher, volume));
   ClusterRecord record = launcher.record();
+  ASSIGN_OR_RETURN(record.dynamodb_listener, PlanListener(record, change));
+  if (record.dynamodb_listener.has_keys) {
+    RETURN_IF_ERROR(CreateDynamodbKeysIfMissing(launcher.dir()));
+    RETURN_IF_ERROR(AdminAccessKey(launcher.dir()).status());
+  }
   RETURN_IF_ERROR(record.on_hosts() ? DynamodbAccessOf(launcher.dir()).status()
                                     : AssignDynamodbAddresses(record));
   ASSIGN_OR_RETURN(const auto cluster, ConnectToNodes(launcher.dir()));
@@ -97,17 +132,13 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
   RETURN_IF_ERROR(launcher.client().OpenVolume(volume, kTablesTimeout));
   ASSIGN_OR_RETURN(const bool has_tables, HasTables(launcher, volume));
   if (!has_tables) RETURN_IF_ERROR(FormatTables(launcher, volume));
-  // Each start then opens it, so that its items expire without a client.
-  if (std::ranges::count(VolumesToOpen(record), volume) == 0) record.clones.push_back(volume);
-  RETURN_IF_ERROR(launcher.Save(record));
-  RETURN_IF_ERROR(RestartComputes(launcher));
-  if (!record.dynamodb.empty()) RETURN_IF_ERROR(StartEndpoint(launcher, kCompute));
-  ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
-  dynamodb::ApiClient client(access, volume, {.gives_up = launcher.options().interrupted});
-  const absl::Status checked = client.CheckHealth().status();
-  if (checked.ok()) return access.Url(client.address(), volume);
-  return process::Failed(absl::StatusCode::kUnavailable,
-                         DynamodbProblem(record, std::string(checked.message())));
+  // Each start then opens it, so that its items expire without a client. That would count as a branch's use.
+  ASSIGN_OR_RETURN(const compute::VolumeEntry entry, cluster->Find(volume));
+  if (entry.policy.expire_ms == 0 && std::ranges::count(VolumesToOpen(record), volume) == 0)
+    record.clones.push_back(volume);
+  RETURN_IF_ERROR(SaveClusterSettings(launcher, change));
+  RETURN_IF_ERROR(SaveAndRestart(launcher, record));
+  return CheckServed(launcher, volume, change);
 }
 
 }  // namespace hexad::launcher

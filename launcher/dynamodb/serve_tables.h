@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "launcher/dynamodb/access_change.h"
 #include "launcher/launcher.h"
 
 namespace hexad::launcher {
@@ -12,6 +13,7 @@ namespace hexad::launcher {
 bool HoldsTables(const Launcher& launcher, const std::string& volume);
 
 // Returns the volume's URL, once a read through it has succeeded. It can be repeated after any failure.
-absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume);
+absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume,
+                                        const AccessChange& change = {});
 
 }  // namespace hexad::launcher

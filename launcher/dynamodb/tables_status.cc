@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/dynamodb/addresses.h"
+#include "launcher/machine/runner_name.h"
 #include "process/messages/paste.h"
 #include "process/status_macros.h"
 
@@ -75,6 +76,14 @@ void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
   std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
   for (const std::string& address : access->addresses)
     overviews[address] = std::async(std::launch::async, ReadOverview, *access, address, timeout);
+  if (const TablesListener& listener = dir.record().dynamodb_listener; !listener.address.empty()) {
+    const absl::Status listens = ReadOverview(*access, OwnAddressOf(listener), timeout).status();
+    if (!listens.ok()) {
+      problems.push_back({"DynamoDB is not served at " + listener.address,
+                          std::string(listens.message()),
+                          process::Command({"logs", kEndpointAlias})});
+    }
+  }
   for (auto& [address, pending] : overviews) {
     const auto overview = pending.get();
     const std::string why(overview.status().message());

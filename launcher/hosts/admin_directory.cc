@@ -1,6 +1,5 @@
 #include "launcher/hosts/admin_directory.h"
 
-#include <sys/random.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -18,6 +17,7 @@
 #include "control/certs/authority.h"
 #include "launcher/dynamodb/addresses.h"
 #include "launcher/hosts/bundle.h"
+#include "launcher/machine/random_secret.h"
 #include "process/messages/explain.h"
 #include "process/read_file.h"
 #include "process/status_macros.h"
@@ -46,14 +46,6 @@ absl::Status CreateAuthority(const ClusterDir& dir) {
                    : done;
 }
 
-absl::StatusOr<std::string> RandomSecret() {
-  std::string random(24, '\0');
-  if (getrandom(random.data(), random.size(), 0) != std::ssize(random)) {
-    return absl::ErrnoToStatus(errno, "cannot generate a password");
-  }
-  return absl::BytesToHexString(random);
-}
-
 absl::Status CreatePassword(const ClusterDir& dir) {
   ASSIGN_OR_RETURN(const std::string password, RandomSecret());
   return process::WriteFileAtomically(dir.folder() + "/password", password + "\n", kSecretMode);
@@ -61,13 +53,8 @@ absl::Status CreatePassword(const ClusterDir& dir) {
 
 // Creates the file if it is missing.
 absl::StatusOr<std::string> LoadDynamodbKeys(const ClusterDir& dir) {
-  const std::string file = absl::StrCat(dir.folder(), "/", kDynamodbKeysFile);
-  if (IsAbsent(dir, kDynamodbKeysFile)) {
-    ASSIGN_OR_RETURN(const std::string secret, RandomSecret());
-    RETURN_IF_ERROR(process::WriteFileAtomically(
-        file, absl::StrCat("# ID SECRET read|write VOLUME-PATTERN\nadmin ", secret, " write *\n"),
-        kSecretMode));
-  }
+  const std::string file = DynamodbKeysFileOf(dir);
+  RETURN_IF_ERROR(CreateDynamodbKeysIfMissing(dir));
   RETURN_IF_ERROR(AdminAccessKey(dir).status());
   ASSIGN_OR_RETURN(std::string text, process::ReadFile(file));
   if (text.size() <= kMaxBundleBytes / 4) return text;

@@ -79,6 +79,7 @@ absl::Status CheckBranchSettings(const Launcher& launcher, const BranchRequest& 
   if (sql.empty() && !request.expire_ms) return absl::OkStatus();
   const std::string flag = sql.empty() ? "--expire" : "--init-sql";
   ASSIGN_OR_RETURN(const auto server, IfFound(FindServerSpec(launcher, parent)));
+  if (!server && sql.empty() && HoldsTables(launcher, parent)) return absl::OkStatus();
   if (!server || (!sql.empty() && server->engine == "redis")) {
     return process::WrongUsage({flag + " does not apply to a clone of " + parent,
                                 server ? "Redis runs no SQL" : "that volume has no database server",

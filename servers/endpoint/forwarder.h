@@ -51,6 +51,8 @@ struct EndpointOptions {
   std::function<bool()> may_pass = {};
   // A backend that accepts it gets the client's socket (process/socket_handover.h). Not with `may_pass`.
   bool hands_over = false;
+  // Also clients whose user is unknown, because they are in another container or on another machine.
+  bool admits_all_users = false;
 };
 
 class ForwarderLoop;

@@ -11,6 +11,7 @@ namespace hexad::endpoint {
 
 // True if the caller must close the client. REQUIRES: epoll does not watch it yet.
 inline bool RefuseOtherUser(const Socket& client, const EndpointOptions& options) {
+  if (options.admits_all_users) return false;
   const auto user = process::RefusedClient(client.fd());
   if (!user) return false;
   auto protocol = process::ClientProtocol::kOther;

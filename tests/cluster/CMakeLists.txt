@@ -129,7 +129,7 @@ set(slow_tests
     repair_cycles_test repair_status_test sql_killed_test standby_test survey_size_test time_travel_input_test
     write_sweep_test writer_killed_test
     backup.bad_cases_test backup.engines_test backup.histories_test backup.lifecycle_test backup.limits_test
-    backup.s3_test chaos.soak_test dynamodb.counters_test dynamodb.leaving_test
+    backup.s3_test chaos.soak_test dynamodb.counters_test dynamodb.leaving_test dynamodb.opentofu_test
     healing.addresses_test healing.copies_test healing.inherited_pages_test healing.lost_pages_test
     healing.mount_points_test healing.recover_test healing.replace_all_test
     healing.restores_test healing.returns_test healing.value_files_test healing.writers_test

@@ -87,7 +87,7 @@ Item Clauses::Projected(Item item) const {
   return flat;
 }
 
-absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set) {
+absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set, Unused unused) {
   const Spellings spellings = SpellingsOf(set);
   RETURN_IF_ERROR(CheckOneStyle(request, spellings));
   ASSIGN_OR_RETURN(Placeholders placeholders, Placeholders::Parse(request));
@@ -103,7 +103,7 @@ absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set) {
     ASSIGN_OR_RETURN(clauses.projection, request[name] ? ParseProjection(request, placeholders)
                                                        : TranslateAttributesToGet(request));
   }
-  RETURN_IF_ERROR(placeholders.CheckAllUsed());
+  if (unused == Unused::kRefused) RETURN_IF_ERROR(placeholders.CheckAllUsed());
   return clauses;
 }
 

@@ -27,6 +27,9 @@ std::string FlatNameOf(const Path& path);
 
 enum class ClauseSet : uint8_t { kGet, kWrite, kUpdate, kQuery, kScan };
 
-absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set);
+// What becomes of a placeholder that no expression uses.
+enum class Unused : uint8_t { kRefused, kIgnored };
+
+absl::StatusOr<Clauses> ParseClauses(Json request, ClauseSet set, Unused unused = Unused::kRefused);
 
 }  // namespace hexad::dynamodb

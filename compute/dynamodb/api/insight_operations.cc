@@ -11,7 +11,10 @@
 namespace hexad::dynamodb {
 namespace {
 
+constexpr std::string_view kInsightsMode = "ACCESSED_AND_THROTTLED_KEYS";
+
 JsonWriter& WriteInsights(JsonWriter& out, const Table& table) {
+  if (!table.hides_hot_keys) out.Text("ContributorInsightsMode", kInsightsMode);
   return out.Text("TableName", table.name)
       .Text("ContributorInsightsStatus", table.hides_hot_keys ? "DISABLED" : "ENABLED");
 }
@@ -42,6 +45,8 @@ absl::StatusOr<Plan> PlanDescribeContributorInsights(const Request& request) {
 }
 
 absl::StatusOr<Plan> PlanUpdateContributorInsights(const Request& request) {
+  if (request["ContributorInsightsMode"].text(kInsightsMode) != kInsightsMode)
+    return Invalid("Hexad counts all keys; use the ContributorInsightsMode ", kInsightsMode);
   return PlanInsights(request, request["ContributorInsightsAction"].text() == "DISABLE");
 }
 

@@ -8,18 +8,19 @@
 #include "compute/dynamodb/api/names.h"
 #include "compute/dynamodb/tables/change_feed.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "compute/dynamodb/values/value_json.h"
 #include "process/status_macros.h"
 #include "quorum/base/check.h"
 
 namespace hexad::dynamodb {
 
-absl::StatusOr<ItemAction> ItemAction::Parse(Kind kind, Json request) {
+absl::StatusOr<ItemAction> ItemAction::Parse(Kind kind, Json request, Unused unused) {
   ItemAction action{kind, TableNameIn(request["TableName"].text())};
   ASSIGN_OR_RETURN(action.item, ParseItem(request[kind == Kind::kPut ? "Item" : "Key"]));
   const ClauseSet of_write = kind == Kind::kUpdate ? ClauseSet::kUpdate : ClauseSet::kWrite;
   ASSIGN_OR_RETURN(action.clauses,
-                   ParseClauses(request, kind == Kind::kGet ? ClauseSet::kGet : of_write));
+                   ParseClauses(request, kind == Kind::kGet ? ClauseSet::kGet : of_write, unused));
   action.returns_item_on_failure =
       request["ReturnValuesOnConditionCheckFailure"].text() == "ALL_OLD";
   return action;
@@ -93,10 +94,7 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
         usage.AddWrite(store, *table, action->item, {{"", UnitsToWrite(ItemSize(change.before))}}));
     JsonWriter fields;
     if (exists && action->returns_item_on_failure) WriteItem(fields, "Item", change.before);
-    return ApiError(kConditionError,
-                    exists ? "The item does not meet the condition"
-                           : "The condition failed, and there is no such item",
-                    fields.Finish());
+    return ApiError(kConditionError, std::string(phrase::kConditionFailed), fields.Finish());
   }
   if (action->kind == Kind::kPut) change.after = action->item;
   if (action->kind == Kind::kCheck) change.after = change.before;
@@ -106,6 +104,7 @@ absl::StatusOr<ItemChange> BoundAction::Write(Store& store, Usage& usage, Item* 
                      action->clauses.update.Apply(exists ? change.before : action->item, written));
   }
   RETURN_IF_ERROR(CheckIndexKeys(*table, change));
+  RETURN_IF_ERROR(CheckSizeWithLocalIndexes(*table, change));
   ASSIGN_OR_RETURN(const WriteUnits units, ApplyChange(store, *table, change));
   // Also a write that changes nothing here must win over an earlier one in another region. A removal
   // from an absent item must not: it would delete one that has not arrived yet.

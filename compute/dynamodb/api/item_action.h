@@ -22,7 +22,8 @@ struct ItemAction {
   bool replaces = true;  // a put, if there is an item
   bool returns_item_on_failure = false;
 
-  static absl::StatusOr<ItemAction> Parse(Kind kind, Json request);
+  static absl::StatusOr<ItemAction> Parse(Kind kind, Json request,
+                                          Unused unused = Unused::kRefused);
 };
 
 // An action that is valid for its table.

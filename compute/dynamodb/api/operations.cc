@@ -4,8 +4,10 @@
 #include <array>
 
 #include "absl/strings/escaping.h"
+#include "compute/dynamodb/api/account_operations.h"
 #include "compute/dynamodb/api/backups/backup_operations.h"
 #include "compute/dynamodb/api/backups/import_operations.h"
+#include "compute/dynamodb/api/backups/recovery_operations.h"
 #include "compute/dynamodb/api/batch_operations.h"
 #include "compute/dynamodb/api/insight_operations.h"
 #include "compute/dynamodb/api/item_operations.h"
@@ -65,7 +67,10 @@ std::span<const Operation> AllOperations() {
       {"RestoreTableFromBackup", kWrite, nullptr, RestoreTableFromBackup},
       {"RestoreTableToPointInTime", kWrite, nullptr, RestoreTableToPointInTime},
       {"DescribeContinuousBackups", kRead, nullptr, DescribeContinuousBackups},
-      {"UpdateContinuousBackups", kWrite, nullptr, DescribeContinuousBackups},
+      {"UpdateContinuousBackups", kWrite, nullptr, UpdateContinuousBackups},
+      {"DescribeLimits", kRead, PlanDescribeLimits},
+      {"DescribeKinesisStreamingDestination", kRead, PlanDescribeKinesisStreamingDestination},
+      {"GetResourcePolicy", kRead, PlanGetResourcePolicy},
       {"HexadDescribeHotKeys", kRead, nullptr, DescribeHotKeys},
       {"HexadUpdateThrottling", kWrite, PlanUpdateThrottling},
       {"HexadBeginImport", kWrite, PlanBeginImport},

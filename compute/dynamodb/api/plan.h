@@ -16,6 +16,8 @@ namespace hexad::dynamodb {
 // It keeps no view of the request.
 using Plan = std::function<absl::StatusOr<std::string>(Store&)>;
 
+class Site;
+
 // Where a plan may run.
 struct Needs {
   enum class Kind : uint8_t {
@@ -26,6 +28,9 @@ struct Needs {
 
   Kind kind = Kind::kRead;
   bool writer = true;  // otherwise a replica will do
+  // Runs on the writer before the plan, which fails with it.
+  using Precondition = absl::Status (*)(Site&);
+  Precondition precondition = nullptr;
 };
 
 struct Request {

@@ -96,8 +96,12 @@ ProjectionType enum ALL KEYS_ONLY INCLUDE
 NonKeyAttributes list 1 20 KeyName
 Projection struct ProjectionType NonKeyAttributes
 ProvisionedThroughput struct !ReadCapacityUnits:Positive !WriteCapacityUnits:Positive
+UnitLimit integer -1 *
+OnDemandThroughput struct MaxReadRequestUnits:UnitLimit MaxWriteRequestUnits:UnitLimit
+WarmThroughput struct ReadUnitsPerSecond:Positive WriteUnitsPerSecond:Positive
+Capacity struct ProvisionedThroughput OnDemandThroughput WarmThroughput
 NamedIndex struct !IndexName:Name
-IndexThroughput struct +NamedIndex ProvisionedThroughput
+IndexThroughput struct +NamedIndex +Capacity
 LocalIndex struct +NamedIndex !KeySchema !Projection
 GlobalIndex struct +IndexThroughput !KeySchema:WideKey !Projection
 LocalSecondaryIndexes list 1 5 LocalIndex
@@ -110,11 +114,13 @@ StreamViewType enum NEW_IMAGE OLD_IMAGE NEW_AND_OLD_IMAGES KEYS_ONLY
 StreamSpecification struct !StreamEnabled:Bool StreamViewType
 SSEType enum AES256 KMS
 SSESpecification struct Enabled:Bool SSEType KMSMasterKeyId:Text
-Billing struct BillingMode ProvisionedThroughput TableClass
+Billing struct BillingMode +Capacity TableClass
 Settings struct +Billing StreamSpecification SSESpecification DeletionProtectionEnabled:Bool
 Indexes struct LocalSecondaryIndexes GlobalSecondaryIndexes
+MultiRegionConsistency enum EVENTUAL STRONG
 CreateTable struct !TableName !AttributeDefinitions !KeySchema +Settings +Indexes Tags
-UpdateTable struct !TableName AttributeDefinitions +Settings GlobalSecondaryIndexUpdates
+TableChanges struct +Settings GlobalSecondaryIndexUpdates MultiRegionConsistency
+UpdateTable struct !TableName AttributeDefinitions +TableChanges
 DeleteTable struct !TableName
 DescribeTable struct !TableName
 ListTables struct ExclusiveStartTableName:Name Limit:UpTo100
@@ -129,7 +135,9 @@ ShardIterator text 1 2048
 ShardIteratorType enum TRIM_HORIZON LATEST AT_SEQUENCE_NUMBER AFTER_SEQUENCE_NUMBER
 UpTo1000 integer 1 1000
 ListStreams struct TableName Limit:UpTo100 ExclusiveStartStreamArn:StreamArn
-DescribeStream struct !StreamArn Limit:UpTo100 ExclusiveStartShardId:ShardId
+ShardFilterType enum CHILD_SHARDS
+ShardFilter struct Type:ShardFilterType ShardId
+DescribeStream struct !StreamArn Limit:UpTo100 ExclusiveStartShardId:ShardId ShardFilter
 GetShardIterator struct !StreamArn !ShardId !ShardIteratorType SequenceNumber
 GetRecords struct !ShardIterator Limit:UpTo1000
 
@@ -146,7 +154,9 @@ ExecuteTransaction struct !TransactStatements ClientRequestToken ReturnConsumedC
 
 ContributorInsightsAction enum ENABLE DISABLE
 DescribeContributorInsights struct !TableName IndexName:Name
-UpdateContributorInsights struct +DescribeContributorInsights !ContributorInsightsAction
+ContributorInsightsMode enum ACCESSED_AND_THROTTLED_KEYS THROTTLED_KEYS
+Insights struct !ContributorInsightsAction ContributorInsightsMode
+UpdateContributorInsights struct +DescribeContributorInsights +Insights
 MaxResults integer 0 100
 ListContributorInsights struct TableName NextToken:Text MaxResults
 
@@ -162,14 +172,20 @@ LocalSecondaryIndexOverride list 0 5 LocalIndex
 GlobalSecondaryIndexOverride list 0 20 GlobalIndex
 IndexOverrides struct LocalSecondaryIndexOverride GlobalSecondaryIndexOverride
 Overrides struct BillingModeOverride:BillingMode ProvisionedThroughputOverride:ProvisionedThroughput
-Restore struct !TargetTableName:Name +IndexOverrides +Overrides SSESpecificationOverride:SSESpecification
+MoreOverrides struct SSESpecificationOverride:SSESpecification OnDemandThroughputOverride:OnDemandThroughput
+Restore struct !TargetTableName:Name +IndexOverrides +Overrides +MoreOverrides
 RestoreTableFromBackup struct +Restore !BackupArn
 RestorePoint struct RestoreDateTime:Time UseLatestRestorableTime:Bool
 SourceTableArn text 1 1024
 RestoreTableToPointInTime struct +Restore +RestorePoint SourceTableName:Name SourceTableArn
 DescribeContinuousBackups struct !TableName
-PointInTimeRecoverySpecification struct !PointInTimeRecoveryEnabled:Bool
+RecoveryPeriodInDays integer 1 35
+PointInTimeRecoverySpecification struct !PointInTimeRecoveryEnabled:Bool RecoveryPeriodInDays
 UpdateContinuousBackups struct !TableName !PointInTimeRecoverySpecification
+
+DescribeLimits struct
+DescribeKinesisStreamingDestination struct !TableName
+GetResourcePolicy struct !ResourceArn
 
 Exact integer 0 9000000000000000
 HexadDescribeHotKeys struct TableName:Name Limit:UpTo1000

@@ -45,11 +45,20 @@ class Site {
   virtual uint32_t Random() = 0;
   virtual absl::StatusOr<std::string> Read(const Plan& plan) = 0;
   virtual absl::StatusOr<std::string> Write(const Plan& plan) = 0;
+  // Also while the disks are full.
+  virtual absl::StatusOr<std::string> WriteToFree(const Plan& plan) { return Write(plan); }
 
   // Of the commit that was visible at that time, or of the newest. OUT_OF_RANGE if it is not retained;
   // FAILED_PRECONDITION, with a message for the user, if a backtrack keeps it from being read.
   virtual absl::StatusOr<uint64_t> LsnAt(std::optional<uint64_t> time_us) = 0;
   virtual absl::StatusOr<uint64_t> OldestRetainedMs() = 0;
+  // The age up to which the volume keeps its history.
+  virtual uint64_t RetentionMs() = 0;
+  virtual absl::Status SetRetentionMs(uint64_t age_ms) = 0;
+  // As VolumePolicy::past_copy_ms.
+  virtual uint64_t PastCopyMs() = 0;
+  // By the operator's word.
+  virtual absl::StatusOr<bool> HasEncryptedDisks() = 0;
   virtual absl::StatusOr<std::string> ReadAt(uint64_t lsn, const Plan& plan) = 0;
 
   // Of this volume, by `clone`. After a crash, one may lack its clone, but no clone lacks its entry.

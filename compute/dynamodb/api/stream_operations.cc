@@ -21,6 +21,7 @@ namespace hexad::dynamodb {
 namespace {
 
 constexpr uint64_t kIteratorLifeMs = 900'000;
+constexpr size_t kMaxRecordsBytes = size_t{1} << 20;  // of one response; two images always fit
 
 // The leading 1 keeps the length for clients that store it as a number.
 std::string SequenceNumber(StreamPosition position) {
@@ -58,12 +59,13 @@ void WriteStreamNames(JsonWriter& out, const Stream& stream, std::string_view re
       .Text("TableName", stream.table);
 }
 
-absl::Status WriteRecord(JsonWriter& out, const Stream& stream, const StreamRecord& record,
-                         std::string_view region) {
+// Returns its SizeBytes.
+absl::StatusOr<size_t> WriteRecord(JsonWriter& out, const Stream& stream,
+                                   const StreamRecord& record, std::string_view region) {
   using Event = StreamRecord::Event;
   const std::string sequence = SequenceNumber(record.position);
   const std::string_view of_write = record.event == Event::kInsert ? "INSERT" : "MODIFY";
-  out.Object().Text("eventID", absl::BytesToHexString(KeyHash(ShardIdOf(stream) + sequence)));
+  out.Text("eventID", absl::BytesToHexString(KeyHash(ShardIdOf(stream) + sequence)));
   out.Text("eventName", record.event >= Event::kRemove ? "REMOVE" : of_write);
   out.Text("eventVersion", "1.1").Text("eventSource", "aws:dynamodb").Text("awsRegion", region);
   if (record.event == Event::kExpire)
@@ -83,8 +85,9 @@ absl::Status WriteRecord(JsonWriter& out, const Stream& stream, const StreamReco
     bytes += ItemSize(image);
   }
   WriteItem(out, "Keys", key);
-  out.Number("SizeBytes", bytes + ItemSize(key)).End().End();
-  return absl::OkStatus();
+  bytes += ItemSize(key);
+  out.Number("SizeBytes", bytes);
+  return bytes;
 }
 
 absl::StatusOr<StreamPosition> StartOfIterator(StreamLog log, std::string_view type,
@@ -184,14 +187,18 @@ absl::StatusOr<Plan> PlanGetRecords(const Request& request) {
                      iterator.is_at_horizon ? log.Oldest() : iterator.last_read);
     ASSIGN_OR_RETURN(const auto records, log.ReadAfter(start, limit));
     JsonWriter out;
-    if (stream.is_open() || !records.empty()) {
-      const ShardIterator next{iterator.stream, records.empty() ? start : records.back().position,
-                               store.now_ms()};
-      out.Text("NextShardIterator", next.Text());
-    }
     out.Array("Records");
-    for (const StreamRecord& record : records)
-      RETURN_IF_ERROR(WriteRecord(out, stream, record, region));
+    ShardIterator next{iterator.stream, start, store.now_ms()};
+    size_t bytes = 0;
+    for (const StreamRecord& record : records) {
+      JsonWriter one;
+      ASSIGN_OR_RETURN(const size_t size, WriteRecord(one, stream, record, region));
+      bytes += size;
+      if (bytes > kMaxRecordsBytes && bytes > size) break;
+      out.Raw({}, one.Finish());
+      next.last_read = record.position;
+    }
+    if (stream.is_open() || !records.empty()) out.End().Text("NextShardIterator", next.Text());
     return out.Finish();
   };
 }

@@ -1,6 +1,7 @@
 #include "compute/dynamodb/api/table_change.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "compute/dynamodb/api/table_description.h"
 #include "compute/dynamodb/tables/stream_log.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
@@ -23,9 +25,29 @@ Throughput ThroughputIn(Json parent, std::string_view member = "ProvisionedThrou
           static_cast<uint64_t>(json["WriteCapacityUnits"].integer())};
 }
 
-absl::Status RefuseEncryption(Json specification) {
-  if (!specification["Enabled"].boolean()) return absl::OkStatus();
-  return Invalid("Hexad has no SSESpecification; encrypt the storage nodes' disks instead");
+absl::Status RefuseUnsupported(Json request) {
+  for (const char* member :
+       {"ReplicaUpdates", "GlobalTableWitnessUpdates", "GlobalTableSourceArn"}) {
+    if (request[member])
+      return Invalid("Hexad does not support ", member, "; use hexad dynamodb replicate");
+  }
+  if (request["MultiRegionConsistency"].text("EVENTUAL") != "EVENTUAL")
+    return Invalid("Hexad's global tables are eventually consistent; use hexad dynamodb replicate");
+  if (request["GlobalTableSettingsReplicationMode"].text("DISABLED") != "DISABLED")
+    return Invalid("Hexad's global tables do not replicate settings; change them in each region");
+  if (request["ResourcePolicy"])
+    return Invalid("Hexad does not support ResourcePolicy; leave it out");
+  return absl::OkStatus();
+}
+
+bool NamesAChange(Json request) {
+  constexpr std::array kMembers = {
+      "BillingMode", "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput",
+      "TableClass",  "StreamSpecification",   "SSESpecification",   "DeletionProtectionEnabled"};
+  return request["GlobalSecondaryIndexUpdates"].size() > 0 ||
+         std::ranges::any_of(kMembers, [request](const char* member) {
+           return static_cast<bool>(request[member]);
+         });
 }
 
 absl::Status NoSuchIndex(const Table& table, std::string_view name) {
@@ -61,14 +83,10 @@ absl::Status DropIndex(Store& store, Table& table, const std::string& name) {
 }
 
 absl::Status TableChange::ParseSettings(Json request) {
-  RETURN_IF_ERROR(RefuseEncryption(request["SSESpecification"]));
-  if (request["ReplicaUpdates"])
-    return Invalid("Hexad does not support ReplicaUpdates; use hexad dynamodb replicate");
-  if (request["MultiRegionConsistency"].text("EVENTUAL") != "EVENTUAL" ||
-      request["GlobalTableWitnessUpdates"])
-    return Invalid("Hexad's global tables are eventually consistent; use hexad dynamodb replicate");
-  if (request["ResourcePolicy"])
-    return Invalid("Hexad does not support ResourcePolicy; leave it out");
+  RETURN_IF_ERROR(RefuseUnsupported(request));
+  RETURN_IF_ERROR(settings_.ParseEncryption(request["SSESpecification"]));
+  RETURN_IF_ERROR(
+      settings_.ParseCapacity("", request["OnDemandThroughput"], request["WarmThroughput"]));
   for (const Json definition : request["AttributeDefinitions"].elements()) {
     const std::string_view name = definition["AttributeName"].text();
     const Type type = ParseType(definition["AttributeType"].text()).value_or(Type::kString);
@@ -128,7 +146,12 @@ absl::Status TableChange::ParseIndex(Index::Kind kind, Json json) {
   index.projects_all = type == "ALL";
   if (!is_local) index.throughput = ThroughputIn(json);
   created_.push_back(std::move(index));
-  return absl::OkStatus();
+  return is_local ? absl::OkStatus() : ParseIndexCapacity(json);
+}
+
+absl::Status TableChange::ParseIndexCapacity(Json index) {
+  return settings_.ParseCapacity(index["IndexName"].string(), index["OnDemandThroughput"],
+                                 index["WarmThroughput"]);
 }
 
 absl::StatusOr<TableChange> TableChange::OfCreate(Json request) {
@@ -153,19 +176,25 @@ absl::StatusOr<TableChange> TableChange::OfUpdate(Json request) {
     if (const Json index = update["Create"])
       RETURN_IF_ERROR(change.ParseIndex(Index::Kind::kGlobal, index));
     if (const Json index = update["Delete"]) change.deleted_.push_back(index["IndexName"].string());
-    if (const Json index = update["Update"])
+    if (const Json index = update["Update"]) {
+      if (!NamesAChange(index))
+        return Invalid("The Update of an index needs a throughput to change");
       change.index_throughputs_[index["IndexName"].string()] = ThroughputIn(index);
+      RETURN_IF_ERROR(change.ParseIndexCapacity(index));
+    }
   }
   if (change.created_.size() + change.deleted_.size() > 1)
     return ApiError(kLimitError, "One UpdateTable creates or deletes at most one index");
-  if (request.size() <= (request["AttributeDefinitions"] ? 2U : 1U))
-    return Invalid("UpdateTable needs something to change");
+  if (!NamesAChange(request)) return Invalid("UpdateTable needs something to change");
   return change;
 }
 
-absl::StatusOr<TableChange> TableChange::OfRestore(Json request, const Table& source) {
-  RETURN_IF_ERROR(RefuseEncryption(request["SSESpecificationOverride"]));
+absl::StatusOr<TableChange> TableChange::OfRestore(Json request, const Table& source,
+                                                   const TableSettings& settings) {
   TableChange change;
+  change.settings_.Inherit(settings);
+  RETURN_IF_ERROR(change.settings_.ParseEncryption(request["SSESpecificationOverride"]));
+  RETURN_IF_ERROR(change.settings_.ParseCapacity("", request["OnDemandThroughputOverride"], {}));
   change.definitions_ = KeyAttributesOf(source);
   change.key_ = source.key;
   change.billing_mode_ = request["BillingModeOverride"].text(BillingModeOf(source));
@@ -195,7 +224,7 @@ absl::StatusOr<Table> TableChange::Create(Store& store, const std::string& name,
   table.load = load;
   RETURN_IF_ERROR(Apply(store, table));
   ASSIGN_OR_RETURN(const auto existing, store.tree(Store::kTables).Get(name));
-  if (existing.has_value()) return ApiError(kInUseError, Concat("Table ", name, " already exists"));
+  if (existing.has_value()) return ApiError(kInUseError, Concat(phrase::kTableExists, ": ", name));
   ASSIGN_OR_RETURN(const Tree::Counts tables, store.tree(Store::kTables).ReadCounts());
   if (tables.items >= kMaxTables)
     return ApiError(kLimitError, "A volume has at most 2500 tables; use another volume");
@@ -232,7 +261,7 @@ absl::Status TableChange::ApplyIndexes(Store& store, Table& table) const {
     const auto index = std::ranges::find(table.indexes, name, &Index::name);
     if (index == table.indexes.end() || index->kind != Index::Kind::kGlobal)
       return NoSuchIndex(table, name);
-    index->throughput = throughput;
+    if (throughput.reads != 0) index->throughput = throughput;
   }
   size_t included = 0;
   for (const Index& index : table.indexes) {
@@ -260,6 +289,14 @@ absl::Status TableChange::ApplyStream(Store& store, Table& table) const {
   return OpenStream(store, table);
 }
 
+absl::Status TableChange::ApplySettings(Store& store, const Table& table,
+                                        bool was_provisioned) const {
+  ASSIGN_OR_RETURN(TableSettings settings, ReadSettings(store, table));
+  RETURN_IF_ERROR(settings_.Apply(table, settings));
+  if (was_provisioned && table.throughput.reads == 0) settings.on_demand_since_ms = store.now_ms();
+  return SaveSettings(store, table, settings);
+}
+
 absl::Status TableChange::Apply(Store& store, Table& table) const {
   if (!key_.empty()) {
     table.key = key_;
@@ -268,8 +305,10 @@ absl::Status TableChange::Apply(Store& store, Table& table) const {
   }
   table.is_protected = is_protected_.value_or(table.is_protected);
   if (!table_class_.empty()) table.table_class = table_class_;
+  const bool was_provisioned = table.throughput.reads != 0;
   RETURN_IF_ERROR(ApplyBilling(table));
   RETURN_IF_ERROR(ApplyIndexes(store, table));
+  RETURN_IF_ERROR(ApplySettings(store, table, was_provisioned));
   if (!key_.empty() && KeyAttributesOf(table) != definitions_) {
     return Invalid(
         "AttributeDefinitions must have only the attributes of a KeySchema; remove the others");

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/api/plan.h"
+#include "compute/dynamodb/api/settings_change.h"
 #include "compute/dynamodb/tables/store.h"
 #include "compute/dynamodb/values/json_reader.h"
 
@@ -17,7 +19,13 @@ class TableChange {
   static absl::StatusOr<TableChange> OfCreate(Json request);
   static absl::StatusOr<TableChange> OfUpdate(Json request);
   // Like `source`, with the request's overrides. As on AWS, it gets no stream, TTL or protection.
-  static absl::StatusOr<TableChange> OfRestore(Json request, const Table& source);
+  static absl::StatusOr<TableChange> OfRestore(Json request, const Table& source,
+                                               const TableSettings& settings);
+
+  // What must hold before it is applied, if anything.
+  Needs::Precondition precondition() const {
+    return settings_.enables_encryption() ? CheckDisksAreEncrypted : nullptr;
+  }
 
   // Also saves it. REQUIRES: it is not from OfUpdate.
   absl::StatusOr<Table> Create(Store& store, const std::string& name, const Load& load = {}) const;
@@ -29,6 +37,8 @@ class TableChange {
   absl::Status ParseSettings(Json request);
   absl::StatusOr<KeySchema> ParseKeySchema(Json json, size_t max_attributes) const;
   absl::Status ParseIndex(Index::Kind kind, Json json);
+  absl::Status ParseIndexCapacity(Json index);
+  absl::Status ApplySettings(Store& store, const Table& table, bool was_provisioned) const;
   absl::Status ApplyBilling(Table& table) const;
   absl::Status ApplyIndexes(Store& store, Table& table) const;
   absl::Status ApplyStream(Store& store, Table& table) const;
@@ -43,6 +53,7 @@ class TableChange {
   std::optional<std::string> stream_view_;  // empty: turn the stream off
   std::optional<bool> is_protected_;
   std::string table_class_;
+  SettingsChange settings_;
 };
 
 // If the table has items, a job fills it.

@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/api/site.h"
+#include "compute/dynamodb/tables/settings.h"
 #include "compute/dynamodb/tables/store.h"
 #include "compute/dynamodb/values/json_writer.h"
 
@@ -17,8 +19,9 @@ std::map<std::string, Type> KeyAttributesOf(const Table& table);
 std::string_view BillingModeOf(const Table& table);
 // Its name, ARN and id.
 void WriteTableNames(JsonWriter& out, const Table& table, std::string_view region);
-// What a backup says about it.
-void WriteSourceTable(JsonWriter& out, const Table& table, Tree::Counts counts,
+void WriteTimeToLive(JsonWriter& out, const Table& table);
+// What a backup says about its table.
+void WriteSourceTable(JsonWriter& out, const Backup& backup, const TableSettings& settings,
                       std::string_view region);
 
 // A JSON object.

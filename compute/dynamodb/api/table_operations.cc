@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "compute/dynamodb/api/backups/copied_ttl.h"
 #include "compute/dynamodb/api/names.h"
 #include "compute/dynamodb/api/table_change.h"
 #include "compute/dynamodb/api/table_description.h"
@@ -37,6 +38,7 @@ absl::StatusOr<std::string> ResponseWith(std::string_view name,
 
 absl::StatusOr<Plan> PlanCreateTable(const Request& request) {
   ASSIGN_OR_RETURN(const TableChange change, TableChange::OfCreate(request.json));
+  request.needs.precondition = change.precondition();
   const std::string name = TableNameIn(request["TableName"].text());
   return [change, name, tags = ParseTags(request["Tags"]),
           region = request.region](Store& store) -> absl::StatusOr<std::string> {
@@ -48,6 +50,7 @@ absl::StatusOr<Plan> PlanCreateTable(const Request& request) {
 
 absl::StatusOr<Plan> PlanUpdateTable(const Request& request) {
   ASSIGN_OR_RETURN(const TableChange change, TableChange::OfUpdate(request.json));
+  request.needs.precondition = change.precondition();
   return OnTable(
       request,
       [change, region = request.region](Store& store, Table table) -> absl::StatusOr<std::string> {
@@ -96,6 +99,7 @@ absl::StatusOr<Plan> PlanListTables(const Request& request) {
 }
 
 absl::StatusOr<Plan> PlanUpdateTimeToLive(const Request& request) {
+  request.needs.precondition = DisableCopiedTtl;
   const bool enables = request["TimeToLiveSpecification"]["Enabled"].boolean();
   const std::string attribute = request["TimeToLiveSpecification"]["AttributeName"].string();
   return OnTable(request, [=](Store& store, Table table) -> absl::StatusOr<std::string> {
@@ -118,13 +122,11 @@ absl::StatusOr<Plan> PlanUpdateTimeToLive(const Request& request) {
 }
 
 absl::StatusOr<Plan> PlanDescribeTimeToLive(const Request& request) {
+  request.needs.precondition = DisableCopiedTtl;
   return OnTable(request, [](Store& /*store*/, const Table& table) {
     JsonWriter out;
-    out.Object("TimeToLiveDescription");
-    const Index* index = table.expiry();
-    if (index == nullptr) return out.Text("TimeToLiveStatus", "DISABLED").Finish();
-    out.Text("TimeToLiveStatus", index->is_filling ? "ENABLING" : "ENABLED");
-    return out.Text("AttributeName", index->key.front().name).Finish();
+    WriteTimeToLive(out, table);
+    return out.Finish();
   });
 }
 

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "compute/dynamodb/api/names.h"
 #include "compute/dynamodb/tables/record.h"
 #include "compute/dynamodb/values/error.h"
@@ -14,6 +16,20 @@ namespace hexad::dynamodb {
 namespace {
 
 constexpr size_t kMaxTags = 50;
+constexpr size_t kMaxTagBytes = 10'240;  // of all together
+
+// Bytes beyond ASCII count as letters.
+absl::Status CheckTag(const Tag& tag) {
+  if (absl::StartsWithIgnoreCase(tag.key, "aws:"))
+    return Invalid("A tag's key cannot begin with aws:, unlike ", Quote(tag.key));
+  const auto is_allowed = [](uint8_t byte) {
+    return byte >= 0x80 || absl::ascii_isalnum(byte) || absl::ascii_isspace(byte) ||
+           std::string_view("+-=._:/@").find(static_cast<char>(byte)) != std::string_view::npos;
+  };
+  if (std::ranges::all_of(tag.key + tag.value, is_allowed)) return absl::OkStatus();
+  return Invalid("A tag has only letters, digits, spaces and + - = . _ : / @, unlike ",
+                 Quote(tag.key));
+}
 
 absl::StatusOr<std::string> TaggedTable(const Request& request) {
   const std::string_view arn = request["ResourceArn"].text();
@@ -53,10 +69,14 @@ absl::Status ChangeTags(Store& store, const std::string& table, const std::vecto
   };
   std::ranges::for_each(removed, remove);
   for (const Tag& tag : added) {
+    RETURN_IF_ERROR(CheckTag(tag));
     remove(tag.key);
     tags.push_back(tag);
   }
-  if (tags.size() > kMaxTags) return Invalid("A table has at most 50 tags");
+  size_t bytes = 0;
+  for (const Tag& tag : tags) bytes += tag.key.size() + tag.value.size();
+  if (!added.empty() && (tags.size() > kMaxTags || bytes > kMaxTagBytes))
+    return Invalid("A table has at most 50 tags, with 10 KB together");
   return store.tree(Store::kTags).Put(table, EncodeRecord(tags)).status();
 }
 

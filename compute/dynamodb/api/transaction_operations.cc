@@ -11,6 +11,7 @@
 #include "compute/dynamodb/api/item_action.h"
 #include "compute/dynamodb/tables/tokens.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "compute/dynamodb/values/value_json.h"
 #include "process/status_macros.h"
 
@@ -44,14 +45,11 @@ class Reasons {
     return CheckResponseSize(fields_);
   }
 
-  // Clients of SDKs that drop the fields read the list in brackets.
   absl::Status Check() {
     if (!has_failed_) return absl::OkStatus();
-    return ApiError(
-        "TransactionCanceledException",
-        Concat("Transaction cancelled, and nothing was changed. The reason of each action is [",
-               absl::StrJoin(codes_, ", "), "]"),
-        fields_.Finish());
+    return ApiError("TransactionCanceledException",
+                    Concat(phrase::kCancelled, "[", absl::StrJoin(codes_, ", "), "]"),
+                    fields_.Finish());
   }
 
  private:
@@ -60,7 +58,15 @@ class Reasons {
   bool has_failed_ = false;
 };
 
-// A key that does not fit its table cancels the transaction, but a duplicate is an invalid request.
+bool HasEmptyKey(Store& store, const ItemAction& action) {
+  const auto table = store.FindTable(action.table);
+  return table.ok() && std::ranges::any_of((*table)->key, [&action](const KeyAttribute& attribute) {
+           const Value* value = action.item.Find(attribute.name);
+           return value != nullptr && value->type == attribute.type && value->bytes.empty();
+         });
+}
+
+// A key that does not fit its table cancels the transaction. An empty or repeated one is an invalid request.
 absl::StatusOr<std::vector<BoundAction>> BindTransaction(const Transaction& transaction,
                                                          Store& store) {
   auto bound = BoundAction::BindAll(store, transaction.actions);
@@ -69,8 +75,11 @@ absl::StatusOr<std::vector<BoundAction>> BindTransaction(const Transaction& tran
     return bound;
   }
   Reasons reasons;
-  for (const ItemAction& action : transaction.actions)
-    RETURN_IF_ERROR(reasons.Add(BoundAction::Bind(store, action).status()));
+  for (const ItemAction& action : transaction.actions) {
+    absl::Status outcome = BoundAction::Bind(store, action).status();
+    if (HasEmptyKey(store, action)) return outcome;
+    RETURN_IF_ERROR(reasons.Add(outcome));
+  }
   RETURN_IF_ERROR(reasons.Check());
   return bound;
 }
@@ -86,7 +95,9 @@ absl::StatusOr<ItemAction> ParseTransactWrite(Json json) {
   if (std::ranges::count_if(kKinds, is_given) != 1)
     return Invalid("Each of TransactItems has one of Put, Update, Delete and ConditionCheck");
   const auto& [name, kind] = *std::ranges::find_if(kKinds, is_given);
-  return ItemAction::Parse(kind, json[name]);
+  const Json action = json[name];
+  const bool has_expression = action["ConditionExpression"] || action["UpdateExpression"];
+  return ItemAction::Parse(kind, action, has_expression ? Unused::kRefused : Unused::kIgnored);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "compute/dynamodb/expressions/reserved_words.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
@@ -124,10 +125,7 @@ class Parser {
     }
     if (token_.empty() || !absl::ascii_isalpha(static_cast<uint8_t>(token_[0])))
       return Expected("an attribute name");
-    if (IsReservedWord(token_)) {
-      return Invalid(Quote(token_), " is a reserved keyword; write #", token_,
-                     " and define that in ExpressionAttributeNames");
-    }
+    if (IsReservedWord(token_)) return Invalid(phrase::kReservedWord, token_);
     return std::string(Next());
   }
 

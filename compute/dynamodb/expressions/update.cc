@@ -9,6 +9,7 @@
 
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/number.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 #include "quorum/base/check.h"
 
@@ -17,11 +18,13 @@ namespace {
 
 using ActionKind = UpdateAction::Kind;
 
+absl::Status UpdateTooLarge() { return Invalid(phrase::kUpdateTooLarge, " of 409600 bytes"); }
+
 absl::StatusOr<Value> Combine(Op op, Value a, const Value& b) {
   const Type type = op == Op::kListAppend ? Type::kList : Type::kNumber;
   if (a.type != type || b.type != type) {
-    return Invalid(NameOf(op), " needs operands of type ", NameOf(type), ", not ", NameOf(a.type),
-                   " and ", NameOf(b.type));
+    return Invalid(phrase::kWrongOperand, ": ", NameOf(op), " needs operands of type ",
+                   NameOf(type), ", not ", NameOf(a.type), " and ", NameOf(b.type));
   }
   if (type == Type::kNumber) {
     ASSIGN_OR_RETURN(a.bytes,
@@ -40,11 +43,10 @@ absl::StatusOr<Value> Compute(const Expression& expression, const Item& item, si
     const Value* value =
         expression.literal ? expression.literal.get() : Resolve(item, expression.path);
     if (value == nullptr)
-      return Invalid("The update reads ", Describe(expression.path),
-                     ", which does not exist; use if_not_exists");
+      return Invalid(phrase::kMissingOperand, ": ", Describe(expression.path),
+                     "; use if_not_exists");
     bytes += ValueSize(*value);
-    if (bytes > 2 * kMaxItemBytes)
-      return Invalid("Item size after the update is above the limit of 409600 bytes");
+    if (bytes > 2 * kMaxItemBytes) return UpdateTooLarge();
     return *value;
   }
   ASSIGN_OR_RETURN(Value a, Compute(arguments[0], item, bytes));
@@ -61,8 +63,8 @@ absl::StatusOr<std::optional<Value>> ResultOf(const UpdateAction& action, const 
   ASSIGN_OR_RETURN(Value operand, Compute(action.value, item, bytes));
   if (action.kind == ActionKind::kSet || old == nullptr) return operand;
   if (old->type != operand.type) {
-    return Invalid(Describe(action.path), " has type ", NameOf(old->type),
-                   ", but the operand has type ", NameOf(operand.type));
+    return Invalid(phrase::kWrongOperand, ": ", Describe(action.path), " has type ",
+                   NameOf(old->type), ", but the operand has type ", NameOf(operand.type));
   }
   Value result{old->type};
   const auto out = std::back_inserter(result.elements);
@@ -91,17 +93,13 @@ Value& ParentIn(Item& item, const Path& path) {
   return const_cast<Value&>(*parent);
 }
 
-// An index past the end appends. Returns where the value went.
-Path Assign(Item& item, Path path, Value value) {
+// An index past the end appends.
+void Assign(Item& item, const Path& path, Value value) {
   Value& parent = ParentIn(item, path);
-  if (auto* index = std::get_if<size_t>(&path.back())) {
-    *index = std::min(*index, parent.elements.size());
-    if (*index == parent.elements.size()) parent.elements.emplace_back();
-    parent.elements[*index] = std::move(value);
-  } else {
-    parent.Set(std::get<std::string>(path.back()), std::move(value));
-  }
-  return path;
+  const auto* index = std::get_if<size_t>(&path.back());
+  if (index == nullptr) return parent.Set(std::get<std::string>(path.back()), std::move(value));
+  (*index < parent.elements.size() ? parent.elements[*index] : parent.elements.emplace_back()) =
+      std::move(value);
 }
 
 }  // namespace
@@ -137,12 +135,13 @@ absl::StatusOr<Item> Update::Apply(const Item& before, Item* written) const {
   size_t bytes = 0;
   for (const UpdateAction& action : actions_) {
     if (FindParent(before, action.path) == nullptr) {
-      return Invalid("The document path ", Describe(action.path),
-                     " is invalid: create its map or list first");
+      return Invalid(phrase::kInvalidPath, ": create the map or list of ", Describe(action.path),
+                     " first");
     }
     ASSIGN_OR_RETURN(std::optional<Value> result, ResultOf(action, before, bytes));
     if (result.has_value()) {
-      assigned.push_back(Assign(item, action.path, *std::move(result)));
+      Assign(item, action.path, *std::move(result));
+      assigned.push_back(action.path);
     } else if (Resolve(before, action.path) != nullptr) {
       removed.push_back(action.path);
     }
@@ -153,6 +152,7 @@ absl::StatusOr<Item> Update::Apply(const Item& before, Item* written) const {
     std::vector<Value>& siblings = ParentIn(item, removed.back()).elements;
     siblings.erase(siblings.begin() + (Resolve(item, removed.back()) - siblings.data()));
   }
+  if (ItemSize(item) > kMaxItemBytes) return UpdateTooLarge();
   RETURN_IF_ERROR(CheckItemLimits(item));
   return item;
 }

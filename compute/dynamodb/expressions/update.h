@@ -25,7 +25,7 @@ class Update {
   const std::vector<Path>& paths() const { return paths_; }  // sorted
   // It then creates no item. An update without actions does.
   bool OnlyRemoves() const;
-  // If `written` is not null, it gets the values that were assigned.
+  // If `written` is not null, it gets the values at the paths that were assigned.
   absl::StatusOr<Item> Apply(const Item& before, Item* written) const;
 
  private:

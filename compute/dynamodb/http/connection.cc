@@ -17,9 +17,8 @@ constexpr std::chrono::seconds kTransferTimeoutUnderPressure{2};
 
 // Each JSON value takes about a hundred bytes once it is parsed.
 size_t MemoryToHandle(const std::string& body) {
-  const auto values =
-      static_cast<size_t>(std::ranges::count(body, ',') + std::ranges::count(body, '[') +
-                          std::ranges::count(body, '{'));
+  const auto begins_value = [](char byte) { return byte == ',' || byte == '[' || byte == '{'; };
+  const auto values = static_cast<size_t>(std::ranges::count_if(body, begins_value));
   return 2 * body.size() + std::min(values * 128, HttpContext::kMaxBufferedBytes / 2);
 }
 

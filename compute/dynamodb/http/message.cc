@@ -26,6 +26,14 @@ struct GrowingBody : http::string_body {
   };
 };
 
+// The wildcard does not cover Authorization.
+std::string CorsHeaders(const std::string& origin) {
+  if (origin.empty()) return "";
+  return "\r\nAccess-Control-Allow-Origin: " + origin +
+         "\r\nAccess-Control-Allow-Headers: *, Authorization\r\nAccess-Control-Expose-Headers: *"
+         "\r\nAccess-Control-Max-Age: 600\r\nVary: Origin";
+}
+
 }  // namespace
 
 struct HttpParser::State : http::request_parser<GrowingBody> {
@@ -42,7 +50,8 @@ std::string FormatResponse(const HttpResponse& response, uint64_t request_id, bo
                 std::string(http::obsolete_reason(static_cast<http::status>(response.status))),
                 "\r\nContent-Type: application/x-amz-json-1.0\r\nContent-Length: ", body.size(),
                 "\r\nx-amzn-RequestId: ", request_id, "\r\nx-amz-crc32: ", crc,
-                "\r\nConnection: ", keep_alive ? "keep-alive" : "close", "\r\n\r\n", body);
+                "\r\nConnection: ", keep_alive ? "keep-alive" : "close",
+                CorsHeaders(response.allowed_origin), "\r\n\r\n", body);
 }
 
 HttpParser::HttpParser() : state_(std::make_unique<State>()) {}

@@ -1,4 +1,4 @@
-// A value from files that people replace while the process runs.
+// A value from files or a register, which people change while the process runs.
 #pragma once
 
 #include <spdlog/spdlog.h>
@@ -29,12 +29,26 @@ class Reloaded {
     return outcome_ = loaded.status();
   }
 
-  // At most a second old, unless the files are invalid now. Null if it was not started.
-  std::shared_ptr<T> Get() {
+  // The same, but the first Get loads it.
+  void StartLazily(Loader load, std::shared_ptr<T> fallback) {
     const absl::MutexLock lock(&mutex_);
+    load_ = std::move(load);
+    value_ = std::move(fallback);
+    outcome_ = absl::UnavailableError("it is being loaded");
+  }
+
+  // At most a second old, unless the files are invalid now. Null if it was not started. Only the caller
+  // that loads it waits.
+  std::shared_ptr<T> Get() {
+    absl::ReleasableMutexLock before(&mutex_);
     if (value_ == nullptr || Clock::now() < next_load_) return value_;
-    next_load_ = Clock::now() + std::chrono::seconds(1);
-    auto loaded = load_();
+    const Clock::time_point began = Clock::now();
+    next_load_ = Clock::time_point::max();
+    const Loader load = load_;
+    before.Release();
+    auto loaded = load();
+    const absl::MutexLock after(&mutex_);
+    next_load_ = began + std::chrono::seconds(1);
     if (std::exchange(outcome_, loaded.status()) != loaded.status() && !loaded.ok()) {
       spdlog::warn("{}; DynamoDB continues with the last valid contents",
                    std::string(outcome_.message()));
@@ -42,7 +56,6 @@ class Reloaded {
     if (loaded.ok()) value_ = *std::move(loaded);
     return value_;
   }
-
   // Of the last load.
   absl::Status outcome() {
     const absl::MutexLock lock(&mutex_);

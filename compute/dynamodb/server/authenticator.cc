@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/wire/signature.h"
@@ -15,15 +16,39 @@
 namespace hexad::dynamodb {
 namespace {
 
-bool NamesLoopback(std::string_view header) {
-  const std::string_view host =
-      header.substr(0, header.starts_with('[') ? header.find(']') + 1 : header.find(':'));
+std::string HostNameIn(std::string_view header) {
+  return absl::AsciiStrToLower(std::string(
+      header.substr(0, header.starts_with('[') ? header.find(']') + 1 : header.find(':'))));
+}
+
+bool NamesLoopback(std::string_view host) {
   return host == "localhost" || host == "[::1]" ||
          (host.starts_with("127.") &&
           host.find_first_not_of("0123456789.") == std::string_view::npos);
 }
 
 }  // namespace
+
+Authenticator::Authenticator(std::function<absl::StatusOr<ClusterSettings>()> read_settings) {
+  const auto load =
+      [read =
+           std::move(read_settings)]() -> absl::StatusOr<std::shared_ptr<const ClusterSettings>> {
+    ASSIGN_OR_RETURN(ClusterSettings settings, read());
+    return std::make_shared<const ClusterSettings>(std::move(settings));
+  };
+  settings_.StartLazily(load, std::make_shared<const ClusterSettings>());
+}
+
+absl::Status Authenticator::Refusal(const std::string& why) {
+  if (settings_.outcome().ok()) return ApiError(kDeniedError, why);
+  return ApiError(kUnavailableError, "The allowed hosts and origins cannot be read now; try again");
+}
+
+absl::Status Authenticator::CheckOrigin(std::string_view origin) {
+  if (std::ranges::count(settings_.Get()->allowed_origins, origin) > 0) return absl::OkStatus();
+  return Refusal(
+      "Requests from web pages are refused, unless hexad dynamodb --allow-origin names theirs");
+}
 
 void Authenticator::UseKeys(const std::string& file) {
   const auto load = [file]() -> absl::StatusOr<std::shared_ptr<const AccessKeys>> {
@@ -37,15 +62,15 @@ void Authenticator::UseKeys(const std::string& file) {
 }
 
 absl::StatusOr<AccessKey> Authenticator::Identify(const HttpRequest& request) {
-  // A web page can reach loopback directly, which sets Origin, or by a DNS name of its own.
-  if (!request.Header("origin").empty())
-    return ApiError(kDeniedError, "Requests from web pages are refused");
   const auto keys = keys_.Get();
   if (keys == nullptr) {
-    if (NamesLoopback(request.Header("host")))
+    // A web page can reach loopback by a DNS name of its own, and then need not send Origin.
+    const std::string host = HostNameIn(request.Header("host"));
+    if (NamesLoopback(host) || std::ranges::count(settings_.Get()->allowed_hosts, host) > 0)
       return AccessKey{.patterns = {{"*", Permission::kWrite}}};
-    return ApiError(kDeniedError,
-                    "Without keys, other host names are refused; use 127.0.0.1 or localhost");
+    return Refusal(
+        Concat("Without keys, the host name ", Quote(absl::CHexEscape(host)),
+               " is refused; use localhost, or allow it with hexad dynamodb --allow-host"));
   }
   if (request.method != "POST" && request.Header("authorization").empty()) return AccessKey();
   ASSIGN_OR_RETURN(const Signature signature, Signature::Of(request));

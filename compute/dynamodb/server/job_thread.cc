@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "compute/dynamodb/api/backups/copied_ttl.h"
 #include "compute/dynamodb/api/backups/restore.h"
 #include "compute/io/clocks.h"
 #include "process/status_macros.h"
@@ -13,6 +14,7 @@ namespace hexad::dynamodb {
 namespace {
 
 constexpr Duration kJobInterval = Duration::Millis(500);
+constexpr Duration kClosingInterval = Duration::Seconds(5);
 constexpr Duration kWarningInterval = Duration::Seconds(60);
 constexpr Duration kCleanupInterval = Duration::Seconds(600);
 // They are in key order, so they share few pages.
@@ -42,6 +44,11 @@ void JobThread::Run(const std::stop_token& stop) {
     while (!jobs.empty() && compute::MonotonicNow() < end) {
       std::erase_if(jobs, [&](const DueJob& due) { return stop.stop_requested() || !Step(due); });
     }
+    if (compute::MonotonicNow() >= next_closing_) {
+      next_closing_ = compute::MonotonicNow() + kClosingInterval;
+      const absl::Status closed = parts_.idle_branches.CloseIdle(parts_.volumes, parts_.cluster);
+      if (!closed.ok()) spdlog::debug("idle branches stay open for now: {}", closed.ToString());
+    }
     parts_.volumes.Tidy();
     stopped.wait_until(lock, stop, compute::SteadyTime(end), [] { return false; });
   }
@@ -56,6 +63,8 @@ std::vector<JobThread::DueJob> JobThread::FindDueJobs(const std::stop_token& sto
     if (tables->database().volume().Status().mode != compute::VolumeMode::kReadWrite) continue;
     const auto site = std::make_shared<VolumeSite>(parts_, name, tables);
     if (cleans_up) Warn(name, RemoveLeftovers(*site));
+    const absl::Status may_expire = DisableCopiedTtl(*site);
+    Warn(name, may_expire);
     std::vector<Job> jobs;
     const auto list = [&jobs](Store& store) -> absl::StatusOr<std::string> {
       ASSIGN_OR_RETURN(jobs, ListJobs(store));
@@ -63,6 +72,7 @@ std::vector<JobThread::DueJob> JobThread::FindDueJobs(const std::stop_token& sto
     };
     Warn(name, tables->DryRun(list));
     for (const Job& job : jobs) {
+      if (job.kind == Job::Kind::kExpireItems && !may_expire.ok()) continue;
       bool has_work = false;
       const absl::Status tried = tables->DryRun(PlanStep(job, 1, has_work));
       Warn(name, tried);
@@ -75,6 +85,9 @@ std::vector<JobThread::DueJob> JobThread::FindDueJobs(const std::stop_token& sto
 
 // Returns whether another step may find more.
 bool JobThread::Step(const DueJob& due) {
+  // A client waits for these.
+  if (due.job.kind == Job::Kind::kRestore || due.job.kind == Job::Kind::kFillIndex)
+    parts_.idle_branches.NoteRequest(due.volume);
   if (due.job.kind == Job::Kind::kRestore) {
     const auto continued = ContinueRestore(*due.site, due.job.subject, kRestoredPerStep);
     if (absl::IsNotFound(continued.status())) next_warning_ = {};  // it happens once

@@ -30,6 +30,7 @@ class JobThread {
 
   const VolumeSite::Parts parts_;
   Instant next_cleanup_;
+  Instant next_closing_;
   Instant next_warning_;
   std::jthread thread_;
 };

@@ -111,8 +111,10 @@ class AsioServer final : public Server, private Environment {
   TableVolumes volumes_;
   compute::ClusterClient cluster_;
   compute::RegisterClient registers_;
-  const VolumeSite::Parts site_parts_{volumes_, *this, traffic_, cluster_, registers_};
-  Authenticator authenticator_;
+  IdleBranches idle_branches_;
+  const VolumeSite::Parts site_parts_{volumes_, *this,      traffic_,
+                                      cluster_, registers_, idle_branches_};
+  Authenticator authenticator_{[this] { return ReadClusterSettings(registers_); }};
   Forwarder forwarder_;
   Service service_;
   HttpListener listener_;

@@ -46,6 +46,12 @@ std::string VolumeOf(std::string_view path) {
   return path.empty() ? "dynamodb" : absl::StrReplaceAll(std::string(path), {{"%40", "@"}});
 }
 
+HttpResponse ResponseToRefusal(const absl::Status& error) {
+  const std::string type = ErrorType(error);
+  if (type == kUnavailableError) return {503, ErrorBody(error)};
+  return {type == kDeniedError ? 403 : 400, ErrorBody(error)};
+}
+
 absl::Status Authorize(const AccessKey& key, const std::string& volume, Permission needed) {
   if (key.On(volume) >= needed) return absl::OkStatus();
   if (key.patterns.empty())
@@ -78,10 +84,25 @@ Service::Service(Parts parts, metrics::MetricsServer& metrics)
 }
 
 void Service::Handle(HttpRequest request, Respond respond) {
+  std::string origin(request.Header("origin"));
+  if (origin.empty()) return Admit(std::move(request), std::move(respond));
+  if (const absl::Status allowed = parts_.authenticator.CheckOrigin(origin); !allowed.ok()) {
+    denied_.Increment();
+    return respond(ResponseToRefusal(allowed));
+  }
+  if (request.method == "OPTIONS") return respond({200, "{}", false, origin});  // a CORS preflight
+  Admit(std::move(request),
+        [origin = std::move(origin), respond = std::move(respond)](HttpResponse response) {
+          response.allowed_origin = origin;
+          respond(std::move(response));
+        });
+}
+
+void Service::Admit(HttpRequest request, Respond respond) {
   auto key = parts_.authenticator.Identify(request);
   if (!key.ok()) {
     denied_.Increment();
-    return respond({ErrorType(key.status()) == kDeniedError ? 403 : 400, ErrorBody(key.status())});
+    return respond(ResponseToRefusal(key.status()));
   }
   if (request.method == kWriterProbe)
     return respond({parts_.volumes.HoldsLease() ? 200 : kNotTheWriter, "{}"});
@@ -125,9 +146,13 @@ void Service::Attempt(const SharedCall& call) {
 void Service::Run(const SharedCall& call) {
   const auto tables = parts_.volumes.Find(call->path);
   if (!tables.ok()) return Finish(call, tables.status());
-  if (call->operation != nullptr && call->operation->procedure != nullptr &&
-      !(*tables)->database().is_past())
-    return Finish(call, RunProcedure(*call, *tables));
+  if (call->operation != nullptr) parts_.idle_branches.NoteRequest(call->volume());
+  if (call->operation != nullptr && !(*tables)->database().is_past()) {
+    if (call->operation->procedure != nullptr) return Finish(call, RunProcedure(*call, *tables));
+    if (call->needs.precondition != nullptr) {
+      if (auto met = RunProcedure(*call, *tables); !met.ok()) return Finish(call, std::move(met));
+    }
+  }
   Plan metered = [this, call, deadline = compute::MonotonicNow() + kRetryFor](
                      Store& store) -> absl::StatusOr<std::string> {
     // A client that has given up may have sent it again.
@@ -155,11 +180,16 @@ absl::StatusOr<std::string> Service::RunProcedure(const Call& call,
   process::PassBaton();
   VolumeSite site(parts_, call.path, std::move(tables));
   absl::StatusOr<std::string> result =
-      absl::UnavailableError("too many operations on backups are under way");
+      absl::UnavailableError("too many operations on backups and settings are under way");
   if (++procedures_ <= kMaxProcedures) {
     const absl::MutexLockMaybe lock(call.needs.kind == Operation::Kind::kRead ? nullptr
                                                                               : &backups_mutex_);
-    result = call.operation->RunAt(site, call.request.body, RegionOf(call.request));
+    if (call.operation->procedure != nullptr) {
+      result = call.operation->RunAt(site, call.request.body, RegionOf(call.request));
+    } else {
+      const absl::Status met = call.needs.precondition(site);
+      result = met.ok() ? absl::StatusOr<std::string>("") : met;
+    }
   }
   --procedures_;
   return result;

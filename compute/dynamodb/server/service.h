@@ -51,9 +51,11 @@ class Service {
   };
   using SharedCall = std::shared_ptr<Call>;
 
+  void Admit(HttpRequest request, Respond respond);
   absl::Status Prepare(Call& call) const;
   void Attempt(const SharedCall& call);
   void Run(const SharedCall& call);
+  // Its procedure, or else its precondition.
   absl::StatusOr<std::string> RunProcedure(const Call& call, std::shared_ptr<TableVolume> tables);
   void Forward(const SharedCall& call);
   void CheckHealth(const SharedCall& call);

@@ -97,6 +97,10 @@ std::map<std::string, std::shared_ptr<TableVolume>> TableVolumes::Opened() {
   return opened;
 }
 
+void TableVolumes::Close(const std::string& name) {
+  source_.opened->Close(name).IgnoreError();  // NOT_FOUND: it is closed already
+}
+
 void TableVolumes::Tidy() {
   std::vector<std::shared_ptr<TableVolume>> idle;
   const absl::MutexLock lock(&mutex_);

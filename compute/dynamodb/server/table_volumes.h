@@ -30,6 +30,8 @@ class TableVolumes {
   absl::StatusOr<std::shared_ptr<TableVolume>> Find(const std::string& name);
   // Those that are open for writing, whether or not a client has used them.
   std::map<std::string, std::shared_ptr<TableVolume>> Opened();
+  // Until the next Find. REQUIRES: this is no replica.
+  void Close(const std::string& name);
   // Lets go of the idle ones, so that the compute may close them.
   void Tidy();
 

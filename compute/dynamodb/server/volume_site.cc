@@ -36,6 +36,13 @@ absl::Status AsUncertain(const absl::Status& status) {
 
 }  // namespace
 
+absl::StatusOr<ClusterSettings> ReadClusterSettings(compute::RegisterClient& registers) {
+  process::PassBaton();
+  ASSIGN_OR_RETURN(const std::string value,
+                   registers.Peek(kClusterSettingsRegister, Duration::Millis(500)));
+  return ClusterSettings::Decode(value);
+}
+
 absl::StatusOr<std::string> VolumeSite::Read(const Plan& plan) { return ReadFrom(*tables_, plan); }
 
 absl::StatusOr<std::string> VolumeSite::Commit(const Plan& plan, bool frees_space) {
@@ -65,6 +72,21 @@ absl::StatusOr<uint64_t> VolumeSite::OldestRetainedMs() {
   ASSIGN_OR_RETURN(const auto around, volume().Locate(volume().Status().manifest.retained_from));
   return static_cast<uint64_t>(
       around.before.value_or(around.after.value_or(quorum::CommitPoint())).time.value() / 1000);
+}
+
+uint64_t VolumeSite::RetentionMs() {
+  return static_cast<uint64_t>(volume().Status().manifest.retention.window_ms);
+}
+
+absl::Status VolumeSite::SetRetentionMs(uint64_t age_ms) {
+  quorum::Retention retention = volume().Status().manifest.retention;
+  retention.window_ms = static_cast<int64_t>(age_ms);
+  return volume().SetRetention(retention);
+}
+
+absl::StatusOr<bool> VolumeSite::HasEncryptedDisks() {
+  ASSIGN_OR_RETURN(const ClusterSettings settings, ReadClusterSettings(parts_.registers));
+  return settings.has_encrypted_disks;
 }
 
 absl::StatusOr<std::string> VolumeSite::ReadAt(uint64_t lsn, const Plan& plan) {

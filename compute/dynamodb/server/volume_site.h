@@ -11,12 +11,16 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/api/cluster_settings.h"
 #include "compute/dynamodb/api/site.h"
+#include "compute/dynamodb/server/idle_branches.h"
 #include "compute/dynamodb/server/table_volumes.h"
 #include "compute/dynamodb/server/traffic.h"
 #include "compute/io/register_client.h"
 
 namespace hexad::dynamodb {
+
+absl::StatusOr<ClusterSettings> ReadClusterSettings(compute::RegisterClient& registers);
 
 // Not thread-safe.
 class VolumeSite final : public Site {
@@ -27,6 +31,7 @@ class VolumeSite final : public Site {
     Traffic& traffic;
     compute::Cluster& cluster;
     compute::RegisterClient& registers;
+    IdleBranches& idle_branches;
   };
 
   // REQUIRES: `tables` is the present state of `volume`.
@@ -39,8 +44,15 @@ class VolumeSite final : public Site {
   absl::StatusOr<std::string> Write(const Plan& plan) override {
     return Commit(plan, /*frees_space=*/false);
   }
+  absl::StatusOr<std::string> WriteToFree(const Plan& plan) override {
+    return Commit(plan, /*frees_space=*/true);
+  }
   absl::StatusOr<uint64_t> LsnAt(std::optional<uint64_t> time_us) override;
   absl::StatusOr<uint64_t> OldestRetainedMs() override;
+  uint64_t RetentionMs() override;
+  absl::Status SetRetentionMs(uint64_t age_ms) override;
+  uint64_t PastCopyMs() override { return static_cast<uint64_t>(volume().Status().past_copy_ms); }
+  absl::StatusOr<bool> HasEncryptedDisks() override;
   absl::StatusOr<std::string> ReadAt(uint64_t lsn, const Plan& plan) override;
   absl::StatusOr<std::vector<Backup>> ListBackups() override;
   absl::StatusOr<std::set<std::string>> ListClones() override;

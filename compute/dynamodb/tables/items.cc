@@ -6,6 +6,7 @@
 #include "compute/dynamodb/tables/stream_log.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/number.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
@@ -60,6 +61,23 @@ absl::Status CheckIndexKeys(const Table& table, const ItemChange& change) {
       RETURN_IF_ERROR(EntryOf(table, index, change.key, key).status());
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckSizeWithLocalIndexes(const Table& table, const ItemChange& change) {
+  if (table.CountIndexes(Index::Kind::kLocal) == 0) return absl::OkStatus();
+  const auto size_of = [&](const Item& item) {
+    size_t bytes = ItemSize(item);
+    for (const Index& index : table.indexes) {
+      if (index.kind != Index::Kind::kLocal) continue;
+      if (const auto entry = EntryOf(table, index, change.key, item).value_or(std::nullopt))
+        bytes += ItemSize(entry->projection);
+    }
+    return bytes;
+  };
+  const size_t bytes = size_of(change.after);
+  if (bytes <= kMaxItemBytes || bytes <= size_of(change.before)) return absl::OkStatus();
+  return Invalid(phrase::kItemTooLarge, ": with its entries in local indexes it has ", bytes,
+                 " of 409600 bytes; project fewer attributes");
 }
 
 absl::Status DropTable(Store& store, Table& table) {

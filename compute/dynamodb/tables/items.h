@@ -38,6 +38,8 @@ absl::StatusOr<Item> ReadItem(Store& store, const Table& table, std::string_view
 // Refuses a new index key that is invalid. Where nobody checks, such an item stays out of that index.
 absl::Status CheckIndexKeys(const Table& table, const ItemChange& change);
 
+// An item and its entries in the local indexes share the limit of 400 KB. One that is beyond it may shrink.
+absl::Status CheckSizeWithLocalIndexes(const Table& table, const ItemChange& change);
 // Closes its stream. A job frees its pages.
 absl::Status DropTable(Store& store, Table& table);
 

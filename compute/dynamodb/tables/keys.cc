@@ -6,6 +6,7 @@
 #include <array>
 
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
@@ -56,8 +57,8 @@ std::string KeyPart(const Value& value) {
 
 absl::Status KeyAttribute::Check(const Value& value) const {
   if (value.type != type)
-    return Invalid("The key ", Quote(name), " has type ", NameOf(type), " in the schema, not ",
-                   NameOf(value.type));
+    return Invalid(phrase::kInvalidValue, ": the key ", Quote(name), " has type ", NameOf(type),
+                   " in the schema, not ", NameOf(value.type));
   if (value.bytes.empty())
     return Invalid("The key ", Quote(name), " cannot be an empty ",
                    type == Type::kString ? "string" : "binary");

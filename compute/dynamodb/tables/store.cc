@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "compute/dynamodb/tables/record.h"
+#include "compute/dynamodb/tables/settings.h"
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 #include "quorum/base/check.h"
 
@@ -70,16 +72,17 @@ absl::StatusOr<std::vector<Table>> Store::AllTables() {
 absl::StatusOr<const Table*> Store::FindTable(const std::string& name) {
   ASSIGN_OR_RETURN(const Table* table, FindAnyTable(name));
   if (!table->is_loading()) return table;
-  return ApiError(
-      kNotFoundError,
-      Concat("Table ", name, " is still being filled; wait until its TableStatus is ACTIVE"));
+  return ApiError(kNotFoundError,
+                  Concat(phrase::kNotFound, ": table ", name,
+                         " is still being filled; wait until its TableStatus is ACTIVE"));
 }
 
 absl::StatusOr<const Table*> Store::FindAnyTable(const std::string& name) {
   if (const auto known = tables_.find(name); known != tables_.end()) return &known->second;
   ASSIGN_OR_RETURN(const std::optional<std::string> stored, tree(kTables).Get(name));
   if (!stored.has_value())
-    return ApiError(kNotFoundError, Concat("Table ", Quote(name), " was not found in this volume"));
+    return ApiError(kNotFoundError,
+                    Concat(phrase::kNotFound, ": this volume has no table ", Quote(name)));
   ASSIGN_OR_RETURN(Table table, DecodeTable(*stored));
   return &(tables_[name] = std::move(table));
 }
@@ -93,6 +96,7 @@ absl::Status Store::SaveTable(const Table& table) {
 absl::Status Store::EraseTable(const std::string& name) {
   RETURN_IF_ERROR(tree(kTables).Erase(name).status());
   RETURN_IF_ERROR(tree(kTags).Erase(name).status());
+  RETURN_IF_ERROR(tree(kTags).Erase(SettingsKey(name)).status());
   tables_.erase(name);
   return tree(kTables).ChangeCounts({1, 0}, {});
 }

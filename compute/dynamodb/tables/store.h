@@ -18,7 +18,7 @@ class Store {
  public:
   // The trees that every volume has.
   static constexpr PageId kTables = 1;   // name -> Table
-  static constexpr PageId kTags = 2;     // table's name -> its tags
+  static constexpr PageId kTags = 2;     // table's name -> its tags; also settings.h
   static constexpr PageId kStreams = 3;  // StreamKey -> Stream
   static constexpr PageId kTokens = 4;   // tokens.h
   static constexpr PageId kDropped = 5;  // the roots of trees whose pages are not all free yet

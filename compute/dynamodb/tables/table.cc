@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
@@ -33,16 +34,24 @@ absl::StatusOr<std::string> Table::LocateItem(const Item& item) const {
   ASSIGN_OR_RETURN(std::optional<std::string> located, TreeKey(key, item));
   if (located.has_value()) return *std::move(located);
   const KeyAttribute& missing = item.Find(key.front().name) == nullptr ? key.front() : key.back();
-  return Invalid("The key ", Quote(missing.name), " is missing; the schema of table ", name,
-                 " requires it");
+  return Invalid(phrase::kInvalidValue, ": the key ", Quote(missing.name),
+                 " is missing; the schema of table ", name, " requires it");
 }
 
 absl::StatusOr<std::string> Table::LocateKey(const Item& given) const {
   for (const Value& attribute : given.elements) {
     if (FindAttribute(key, attribute.name) == nullptr)
-      return Invalid(Quote(attribute.name), " is not in the key schema of table ", name);
+      return Invalid(phrase::kWrongKey, ": ", Quote(attribute.name),
+                     " is not in the key schema of table ", name);
   }
-  return LocateItem(given);
+  const auto fits = [&given](const KeyAttribute& attribute) {
+    const Value* value = given.Find(attribute.name);
+    return value != nullptr && value->type == attribute.type;
+  };
+  const auto unfit = std::ranges::find_if_not(key, fits);
+  if (unfit == key.end()) return LocateItem(given);
+  return Invalid(phrase::kWrongKey, ": table ", name, " needs the key ", Quote(unfit->name),
+                 " with type ", NameOf(unfit->type));
 }
 
 }  // namespace hexad::dynamodb

@@ -1,5 +1,5 @@
-// Errors of DynamoDB's API. Their types and fields are protocol, and their messages are not. A status
-// without a type comes from the volume.
+// Errors of DynamoDB's API. Their types and fields are protocol, and of their messages only phrases.h.
+// A status without a type comes from the volume.
 #pragma once
 
 #include <concepts>

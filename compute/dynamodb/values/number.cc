@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "compute/dynamodb/values/error.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "quorum/base/check.h"
 
 namespace hexad::dynamodb {
@@ -34,7 +35,7 @@ absl::StatusOr<std::string> Pack(Decimal decimal) {
   decimal.Trim();
   if (decimal.digits.empty()) return std::string(1, kZero);
   if (decimal.exponent() > kMaxExponent)
-    return Invalid("Number overflow: the magnitude must be below 1E126");
+    return Invalid(phrase::kOverflow, ": it must be below 1E126");
   if (decimal.exponent() < kMinExponent)
     return Invalid("Number underflow: the magnitude must be at least 1E-130");
   if (decimal.digits.size() > kMaxDigits)

@@ -6,6 +6,7 @@
 
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/number.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 
@@ -118,9 +119,9 @@ size_t ItemSize(const Item& item) {
 
 absl::Status CheckItemLimits(const Item& item) {
   if (const size_t size = ItemSize(item); size > kMaxItemBytes) {
-    return Invalid("Item size is ", size, " bytes, and the limit is 409600; split the item");
+    return Invalid(phrase::kItemTooLarge, ": ", size, " of 409600 bytes; split the item");
   }
-  if (DepthOf(item) > kMaxItemDepth) return Invalid("An item has at most 32 levels of nesting");
+  if (DepthOf(item) > kMaxItemDepth) return Invalid(phrase::kTooDeep, ": an item has at most 32");
   return absl::OkStatus();
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "compute/dynamodb/values/error.h"
 #include "compute/dynamodb/values/number.h"
+#include "compute/dynamodb/values/phrases.h"
 #include "process/status_macros.h"
 
 namespace hexad::dynamodb {
@@ -46,7 +47,7 @@ absl::StatusOr<Value> ParseContents(Type type, Json json) {
     ASSIGN_OR_RETURN(value.bytes, ParseScalar(type, json));
     return value;
   }
-  if (json.size() > kMaxItemBytes) return Invalid("Item size is above the limit of 409600 bytes");
+  if (json.size() > kMaxItemBytes) return Invalid(phrase::kItemTooLarge, " of 409600 bytes");
   value.elements.reserve(json.size());
   for (const Json element : json.elements()) {
     ASSIGN_OR_RETURN(value.elements.emplace_back(),

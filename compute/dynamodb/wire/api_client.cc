@@ -40,7 +40,9 @@ absl::StatusOr<std::string> ApiClient::Exchange(const HttpRequest& request) {
   for (size_t tried = 1;; ++tried) {
     HttpRequest addressed = request;
     addressed.headers.emplace_back("host", address());
-    SignRequest(addressed, access_.key_id, access_.secret, absl::Now());
+    if (!access_.session_token.empty())
+      addressed.headers.emplace_back("x-amz-security-token", access_.session_token);
+    SignRequest(addressed, access_.key_id, access_.secret, absl::Now(), access_.region);
     auto response = http_.Send(address(), addressed, limits_);
     if (!response.ok() || response->status >= 500)
       std::ranges::rotate(access_.addresses, access_.addresses.begin() + 1);

@@ -17,6 +17,9 @@ struct ApiAccess {
   std::string ca_file = {};            // empty: no TLS
   std::string key_id = "hexad";
   std::string secret = "hexad";
+  // These two are for another vendor's server.
+  std::string region = "us-east-1";
+  std::string session_token = {};
 
   std::string Url(const std::string& address, const std::string& volume) const {
     return Concat(ca_file.empty() ? "http://" : "https://", address, "/", volume);

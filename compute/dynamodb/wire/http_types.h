@@ -27,7 +27,8 @@ struct HttpRequest {
 struct HttpResponse {
   int status = 200;
   std::string body;
-  bool had_effect = false;  // so no error may take its place
+  bool had_effect = false;          // so no error may take its place
+  std::string allowed_origin = {};  // whose pages may read it
 };
 
 }  // namespace hexad::dynamodb

@@ -141,13 +141,13 @@ absl::Status Signature::Verify(const HttpRequest& request, const std::string& se
 }
 
 void SignRequest(HttpRequest& request, const std::string& key_id, const std::string& secret,
-                 absl::Time now) {
+                 absl::Time now, std::string_view region) {
   const std::string date = absl::FormatTime(kTimeFormat, now, absl::UTCTimeZone());
   request.headers.emplace_back("x-amz-date", date);
   std::set<std::string> sorted;
   for (const auto& [name, value] : request.headers) sorted.insert(name);
   const std::string names = absl::StrJoin(sorted, ";");
-  const std::string scope = Concat(date.substr(0, 8), "/us-east-1", kScopeEnd);
+  const std::string scope = Concat(date.substr(0, 8), "/", region, kScopeEnd);
   const std::string digest = ExpectedDigest({key_id, scope, names, {}}, request, secret);
   request.headers.emplace_back("authorization",
                                Concat(kAlgorithm, " Credential=", key_id, "/", scope,

@@ -23,6 +23,6 @@ struct Signature {
 
 // Covers all headers. REQUIRES: `host` is one of them.
 void SignRequest(HttpRequest& request, const std::string& key_id, const std::string& secret,
-                 absl::Time now);
+                 absl::Time now, std::string_view region = "us-east-1");
 
 }  // namespace hexad::dynamodb

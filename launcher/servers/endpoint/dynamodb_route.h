@@ -1,7 +1,8 @@
-// DynamoDB's address, in the endpoint process. It leads to the compute that writes, and holds new
+// DynamoDB's addresses, in the endpoint process. They lead to the compute that writes, and hold new
 // connections during a failover.
 #pragma once
 
+#include <optional>
 #include <thread>
 
 #include "absl/synchronization/mutex.h"
@@ -22,9 +23,15 @@ class DynamodbRoute {
   ClusterDir CurrentDir();
   void FollowWriter(const std::stop_token& stop);
 
-  endpoint::Endpoint endpoint_;
+  // Without a writer, they hold their clients.
+  void Lead(const std::optional<endpoint::Backend>& writer, bool is_new);
+
+  endpoint::Forwarder& forwarder_;
   absl::Mutex mutex_;
   ClusterDir dir_ ABSL_GUARDED_BY(mutex_);
+  endpoint::Endpoint own_ ABSL_GUARDED_BY(mutex_);
+  // Of --listen. A change of its settings disconnects its clients.
+  std::optional<endpoint::Endpoint> shared_ ABSL_GUARDED_BY(mutex_);
   absl::Status listening_ ABSL_GUARDED_BY(mutex_);
   std::jthread follower_;
 };

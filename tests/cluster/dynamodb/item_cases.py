@@ -141,7 +141,7 @@ class ItemCases:
         for kind, expected in {"NONE": None, "ALL_OLD": item(**SAMPLE), "UPDATED_OLD": item(n=10, s="hello"),
                                "UPDATED_NEW": item(n=1, v=1)}.items():
             self.assertEqual(self.update_sample(kind, **expressions(Update="SET n = :1, v = :1 REMOVE s")), expected)
-        self.assertEqual(self.update_sample("UPDATED_NEW", **expressions(Update="SET l[9] = :1")), item(l=[1]))
+        self.assertIsNone(self.update_sample("UPDATED_NEW", **expressions(Update="SET l[9] = :1")))  # it appends
         put, delete = ("PutItem", {"Item": item(p="b", n=1)}), ("DeleteItem", {"Key": item(p="b")})
         old = {"Attributes": item(p="b", n=1)}
         for (operation, request), expected in (put, {}), (put, old), (delete, old), (delete, {}):

@@ -74,13 +74,14 @@ class LimitsTest(HttpCases, TablesTest):
 
     def check_a_batch_of_statements_stores_no_half_item(self):
         self.create("wide", {"p": "S", "r": "S"}, AttributeDefinitions=definitions(p="S", r="S", g="S"),
-                    GlobalSecondaryIndexes=[index(f"global{n}", "g") for n in range(20)],
-                    LocalSecondaryIndexes=[index(f"local{n}", "p", "g") for n in range(5)])
+                    GlobalSecondaryIndexes=[index(f"global{n}", "g") for n in range(20)])
+        # The size is checked before each index, and this adds a last one.
+        self.call("UpdateTimeToLive", TimeToLiveSpecification={"Enabled": True, "AttributeName": "t"})
         insert = "INSERT INTO wide VALUE {'p': ?, 'r': 'r', 'g': 'g', 'v': ?}"
-        # With their index entries, these take 10, 4 and 20 MiB.
+        # With their index entries, the first two take just under 16 MiB, and the third just over.
         self.expect(INVALID, "BatchExecuteStatement", Statements=[
             {"Statement": insert, "Parameters": values(p, v)}
-            for p, v in (("a", "x" * 400_000), ("b", "x" * 150_000), ("c", [""] * 409_000))])
+            for p, v in (("a", "x" * 380_000), ("b", "x" * 395_000), ("c", [""] * 409_000))])
         self.assertEqual(self.describe()["ItemCount"], 0)
 
     def check_updates_that_multiply_an_item(self):

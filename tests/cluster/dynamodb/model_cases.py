@@ -8,9 +8,12 @@ import botocore.session
 
 from notation import INVALID, MALFORMED
 
-SUPPORTED_OPERATIONS = 38
+SUPPORTED_OPERATIONS = 40
 MIN_PROBES = 1100  # the oldest model gives 1,104; fewer mean that Hexad began to ignore a member
 COMPLAINT = "(is required|must be at (least|most)|must be one of|must match the pattern)"
+# They have no shape, because any value that promises something is refused (settings_cases.py).
+REFUSED_MEMBERS = {"GlobalTableSettingsReplicationMode", "GlobalTableSourceArn", "GlobalTableWitnessUpdates",
+                   "ReplicaUpdates", "ResourcePolicy"}
 # Deliberate differences: the end of a member's path, and the constraints that replace the model's.
 EXCEPTIONS = {
     # Newer models allow 1 to 1,024 characters, for an ARN. A name still has 3 to 255.
@@ -70,7 +73,7 @@ class ModelCases:
         for operation in supported:
             self.probe_parts(operation.input_shape, operation.name,
                              lambda request: self.client.attempt(operation.name, **request))
-        print(f"{self.probe_count} probes of the model; Hexad ignores {sorted(self.ignored_members)}")
+        self.assertEqual(self.ignored_members - REFUSED_MEMBERS, set())
         self.assertGreaterEqual(len(supported), SUPPORTED_OPERATIONS)
         self.assertGreaterEqual(self.probe_count, MIN_PROBES)
 

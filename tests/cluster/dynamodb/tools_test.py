@@ -43,9 +43,6 @@ class Tools(TablesTest):
             "DeleteTable", TableName="source")[0], INVALID)
         window = self.call("DescribeContinuousBackups")["ContinuousBackupsDescription"]
         self.assertGreater(window["PointInTimeRecoveryDescription"]["LatestRestorableDateTime"], moment)
-        self.expect(INVALID, "UpdateContinuousBackups", PointInTimeRecoverySpecification={
-            "PointInTimeRecoveryEnabled": True, "RecoveryPeriodInDays": 35})
-        self.expect(INVALID, "UpdateTable", MultiRegionConsistency="STRONG")
         self.put(p="later")
         self.call("DeleteTable")
 

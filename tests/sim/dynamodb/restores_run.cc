@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/dynamodb/api/backups/copied_ttl.h"
 #include "compute/dynamodb/api/backups/restore.h"
 #include "compute/dynamodb/values/json_writer.h"
 #include "process/status_macros.h"
@@ -27,6 +28,7 @@ class RestoresWorld final : private Site {
     INVARIANT(tables_.Call("CreateTable", kCreatePlainTable).ok());
     for (int step = 0; step < 120; ++step) Step(Concat("copy", prng_.Below(8)));
     Import();
+    CopyThePast();
     crashes_ = false;
     for (const auto& [table, items] : expected_) {
       while (ContinueRestore(*this, table, 4).value_or(false)) ++counts_["a restore continues"];
@@ -59,6 +61,24 @@ class RestoresWorld final : private Site {
              target, "\"}"));
     if (Store(tables_, 0, 0).FindAnyTable(target).ok())
       expected_.try_emplace(target, ItemsOf("abc"));
+  }
+
+  // TTL is off once in each copy of the past, and then stays as its user sets it.
+  void CopyThePast() {
+    const auto enables_ttl = [this] {
+      return tables_
+          .Call(
+              "UpdateTimeToLive",
+              R"({"TableName": "abc", "TimeToLiveSpecification": {"Enabled": true, "AttributeName": "t"}})")
+          .ok();
+    };
+    INVARIANT(enables_ttl());
+    for (int step = 0; step < 8; ++step) {
+      const bool is_new_copy = prng_.OneIn(2);
+      if (is_new_copy) past_copy_ms_ += 1 + prng_.Below(1000);
+      while (!DisableCopiedTtl(*this).ok()) run_.Note({}, "TTL may still be on");
+      run_.Expect(enables_ttl() == is_new_copy, "TTL is wrong in a copy of the past");
+    }
   }
 
   // Its requests arrive in any order, and more than once.
@@ -114,6 +134,12 @@ class RestoresWorld final : private Site {
   // Every restore here is of the present.
   absl::StatusOr<uint64_t> LsnAt(std::optional<uint64_t> /*time_us*/) override { return 1; }
   absl::StatusOr<uint64_t> OldestRetainedMs() override { return NowMs(); }
+  uint64_t RetentionMs() override { return 0; }
+  absl::Status SetRetentionMs(uint64_t /*age_ms*/) override {
+    return absl::UnimplementedError("no history");
+  }
+  uint64_t PastCopyMs() override { return past_copy_ms_; }
+  absl::StatusOr<bool> HasEncryptedDisks() override { return false; }
   absl::StatusOr<std::string> ReadAt(uint64_t /*lsn*/, const Plan& plan) override {
     return Read(plan);
   }
@@ -150,6 +176,7 @@ class RestoresWorld final : private Site {
   sim::StandaloneRun& run_;
   sim::CaseCounts& counts_;
   bool crashes_ = true;
+  uint64_t past_copy_ms_ = 0;
   MemoryTables tables_;
   std::map<std::string, MemoryTables> clones_;
   std::vector<Backup> backups_;

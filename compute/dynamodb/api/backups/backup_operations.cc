@@ -43,11 +43,22 @@ JsonWriter& WriteDetails(JsonWriter& out, const Backup& backup, std::string_view
       .Time("BackupCreationDateTime", backup.created_ms);
 }
 
-std::string DescriptionOf(const Backup& backup, std::string_view status, std::string_view region) {
+absl::StatusOr<TableSettings> SettingsInBackup(Site& site, const Backup& backup) {
+  TableSettings settings;
+  const auto read = [&](Store& store) -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(settings, ReadSettings(store, backup.table));
+    return "";
+  };
+  RETURN_IF_ERROR(site.ReadClone(backup.clone, read).status());
+  return settings;
+}
+
+std::string DescriptionOf(const Backup& backup, const TableSettings& settings,
+                          std::string_view status, std::string_view region) {
   JsonWriter out;
   WriteDetails(out.Object("BackupDescription").Object("BackupDetails"), backup, status, region)
       .End();
-  WriteSourceTable(out, backup.table, {backup.items, backup.bytes}, region);
+  WriteSourceTable(out, backup, settings, region);
   return out.Finish();
 }
 
@@ -98,7 +109,10 @@ absl::Status AddNew(Site& site, Backup& backup, uint64_t lsn) {
 }
 
 absl::StatusOr<std::string> BeginRestore(const Request& request, Site& site, const Backup& backup) {
-  ASSIGN_OR_RETURN(const TableChange change, TableChange::OfRestore(request.json, backup.table));
+  ASSIGN_OR_RETURN(const TableSettings settings, SettingsInBackup(site, backup));
+  ASSIGN_OR_RETURN(const TableChange change,
+                   TableChange::OfRestore(request.json, backup.table, settings));
+  if (change.precondition() != nullptr) RETURN_IF_ERROR(change.precondition()(site));
   const std::string name = request["TargetTableName"].string();
   return site.Write([&](Store& store) -> absl::StatusOr<std::string> {
     const auto table =
@@ -152,7 +166,8 @@ absl::StatusOr<std::string> CreateBackup(const Request& request, Site& site) {
 
 absl::StatusOr<std::string> DescribeBackup(const Request& request, Site& site) {
   ASSIGN_OR_RETURN(const Backup backup, FindBackup(request, site));
-  return DescriptionOf(backup, "AVAILABLE", request.region);
+  ASSIGN_OR_RETURN(const TableSettings settings, SettingsInBackup(site, backup));
+  return DescriptionOf(backup, settings, "AVAILABLE", request.region);
 }
 
 absl::StatusOr<std::string> DeleteBackup(const Request& request, Site& site) {
@@ -162,7 +177,7 @@ absl::StatusOr<std::string> DeleteBackup(const Request& request, Site& site) {
     return ApiError("BackupInUseException",
                     "A table is being restored from this backup; wait, or delete that table");
   RETURN_IF_ERROR(site.RemoveBackup(backup.clone));
-  return DescriptionOf(backup, "DELETED", request.region);
+  return DescriptionOf(backup, {}, "DELETED", request.region);
 }
 
 absl::StatusOr<std::string> ListBackups(const Request& request, Site& site) {
@@ -200,28 +215,6 @@ absl::StatusOr<std::string> RestoreTableToPointInTime(const Request& request, Si
   // Its error would hide that the restore may have begun. The job thread repeats it.
   if (!response.ok()) RemoveLeftovers(site, backup.clone).IgnoreError();
   return response;
-}
-
-absl::StatusOr<std::string> DescribeContinuousBackups(const Request& request, Site& site) {
-  Backup now;
-  RETURN_IF_ERROR(site.Read(PlanSurvey(TableNameIn(request["TableName"].text()), now)).status());
-  if (!request["PointInTimeRecoverySpecification"]["PointInTimeRecoveryEnabled"].boolean(true)) {
-    return Invalid("Point-in-time recovery is always on; hexad volume retain sets its window");
-  }
-  if (request["PointInTimeRecoverySpecification"]["RecoveryPeriodInDays"]) {
-    return Invalid(
-        "A table has no RecoveryPeriodInDays of its own; hexad volume retain sets the window");
-  }
-  ASSIGN_OR_RETURN(const uint64_t oldest_ms, site.OldestRetainedMs());
-  // Some SDKs send whole seconds, and a table's commit is a little later than its time.
-  const uint64_t earliest_ms = (std::max(oldest_ms, now.table.created_ms + 100) / 1000 + 1) * 1000;
-  const uint64_t latest_ms = site.NowMs();
-  JsonWriter out;
-  out.Object("ContinuousBackupsDescription").Text("ContinuousBackupsStatus", "ENABLED");
-  out.Object("PointInTimeRecoveryDescription").Text("PointInTimeRecoveryStatus", "ENABLED");
-  return out.Time("EarliestRestorableDateTime", std::min(earliest_ms, latest_ms))
-      .Time("LatestRestorableDateTime", latest_ms)
-      .Finish();
 }
 
 }  // namespace hexad::dynamodb

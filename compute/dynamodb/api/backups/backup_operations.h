@@ -14,7 +14,5 @@ absl::StatusOr<std::string> DeleteBackup(const Request& request, Site& site);
 absl::StatusOr<std::string> ListBackups(const Request& request, Site& site);
 absl::StatusOr<std::string> RestoreTableFromBackup(const Request& request, Site& site);
 absl::StatusOr<std::string> RestoreTableToPointInTime(const Request& request, Site& site);
-// Also for UpdateContinuousBackups: the volume's retention always applies.
-absl::StatusOr<std::string> DescribeContinuousBackups(const Request& request, Site& site);
 
 }  // namespace hexad::dynamodb

@@ -71,6 +71,7 @@ absl::StatusOr<std::string> ImportItems(const ImportBatch& batch, Store& store) 
 
 absl::StatusOr<Plan> PlanBeginImport(const Request& request) {
   ASSIGN_OR_RETURN(const TableChange change, TableChange::OfCreate(request.json));
+  request.needs.precondition = change.precondition();
   const Load load{Load::Kind::kImport, request["Source"].string()};
   return [change, load,
           name = request["TableName"].string()](Store& store) -> absl::StatusOr<std::string> {

@@ -18,6 +18,20 @@ namespace {
 
 constexpr size_t kMaxTermDepth = 64;
 
+// After IS: DynamoDB's names, and PartiQL's.
+constexpr auto kTypeWords =
+    std::to_array<std::pair<std::string_view, Type>>({{"STRING", Type::kString},
+                                                      {"NUMBER", Type::kNumber},
+                                                      {"DECIMAL", Type::kNumber},
+                                                      {"BINARY", Type::kBinary},
+                                                      {"BLOB", Type::kBinary},
+                                                      {"BOOLEAN", Type::kBool},
+                                                      {"BOOL", Type::kBool},
+                                                      {"LIST", Type::kList},
+                                                      {"MAP", Type::kMap},
+                                                      {"STRUCT", Type::kMap},
+                                                      {"TUPLE", Type::kMap}});
+
 absl::StatusOr<Expression> NegatedIf(bool negates, absl::StatusOr<Expression> condition) {
   if (!negates || !condition.ok()) return condition;
   return Expression{Op::kNot, {*std::move(condition)}};
@@ -201,7 +215,12 @@ absl::StatusOr<Expression> TermParser::Predicate(Expression subject) {
   if (!is_test) return NegatedIf(negates, Membership(std::move(subject)));
   if (tokens_.Take("MISSING"))
     return NegatedIf(negates, Expression::Call(Op::kNotExists, {std::move(subject)}));
-  if (!tokens_.Take("NULL")) return tokens_.Expected("MISSING or NULL");
+  for (const auto& [word, type] : kTypeWords) {
+    if (!tokens_.Take(word)) continue;
+    const Expression name = Expression::Of({Type::kString, std::string(NameOf(type))});
+    return NegatedIf(negates, Expression::Call(Op::kHasType, {std::move(subject), name}));
+  }
+  if (!tokens_.Take("NULL")) return tokens_.Expected("MISSING, NULL or a type, such as STRING");
   return NegatedIf(
       negates, Expression::Call(Op::kEqual, {std::move(subject), Expression::Of({Type::kNull})}));
 }
