@@ -15,6 +15,7 @@ CONDA_PACKAGES = {
     **{f"postgresql-{major}": [f"postgresql={major}"] for major in range(15, 19)},
     "mysql-8": ["mysql-server=8.4", "mysql-client=8.4"],
     "mysql-9": ["mysql-server=9.6", "mysql-client=9.6"],
+    "opentofu": ["opentofu", "terraform-provider-aws=6"],
     "redis-8": ["redis-server=8"],
     "valkey-9": ["valkey-server=9"],
 }

@@ -1,6 +1,6 @@
 """Random requests get the same results and error types as from npm's dynalite. HEXAD_LONG=1: more seeds.
 
-Also runs sdk_session.js. The packages are installed into the build directory, once for each lock file.
+Also runs the *_session.js. The packages are installed into the build directory, once for each lock file.
 """
 import collections
 import json
@@ -63,8 +63,9 @@ class DynaliteTest(TablesTest):
         environment = install_packages()
         server = self.start_child(["node", "-e", START_DYNALITE], env=environment, stdin=subprocess.PIPE,
                                   stdout=subprocess.PIPE)
-        with self.subTest("the JavaScript SDK"):
-            run("node", HERE / "sdk_session.js", self.url, env=environment)
+        for script in "sdk_session.js", "library_session.js":
+            with self.subTest(script):
+                run("node", HERE / script, self.url, env=environment)
         self.dynalite = self.connect(f"http://127.0.0.1:{int(server.stdout.readline())}")
         self.outcomes = collections.Counter()
         for seed in SEEDS:
