@@ -111,7 +111,10 @@ TEST_F(Commands, ATimeThatWasPrintedLeadsBackToItsCommit) {
 }
 
 TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
-  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1 GiB per node, 6 GiB in total"));
+  // The default follows the free space, from the nodes' first report on.
+  EXPECT_THAT(Run({"up"}).out, testing::ContainsRegex("at most [0-9.]+ [GT]i?B per node"));
+  ASSERT_EQ(Run({"volume", "retain", "main", "--retention-log", "2GiB"}).exit_code, 0);
+  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 2 GiB per node, 12 GiB in total"));
 }
 
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {
