@@ -43,6 +43,7 @@ absl::Status RunDynamodb(const Session& session, const std::string& volume,
   launcher::Launcher launcher(opened.dir(), options);
   RETURN_IF_ERROR(launcher::PrepareName(launcher, volume));
   ASSIGN_OR_RETURN(const std::string url, launcher::ServeTables(launcher, volume, change));
+  RETURN_IF_ERROR(launcher::CheckTablesListener(launcher, volume));
   ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, launcher::DynamodbAccessOf(launcher.dir()));
   if (throttles.has_value()) {
     dynamodb::ApiClient api(access, volume);

@@ -115,7 +115,7 @@ absl::StatusOr<std::string> TreeKeyOfLine(const dynamodb::Table& table, const st
 absl::Status TableExists(const std::string& table) {
   return process::Refused(
       {"table " + table + " exists",
-       "it is complete, or is being filled from other files, with another definition or by 0.3.0",
+       "it is complete, or its import began with other files, another definition or an older hexad",
        "choose another name, or delete that table"});
 }
 

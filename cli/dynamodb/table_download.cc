@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -205,11 +206,13 @@ absl::StatusOr<nlohmann::json> TableDownload::Run(const Session& session, const 
   std::error_code error;
   const bool can_resume = std::filesystem::exists(directory_ / "state.json", error);
   if (!can_resume) RETURN_IF_ERROR(Delete());
+  std::string why =
+      done.message().empty() ? dynamodb::ErrorType(done) : std::string(done.message());
+  std::ranges::replace_if(why, absl::ascii_iscntrl, ' ');  // the source wrote it
+  const std::string copy = absl::StrCat("the copy of table ", table, " from ", url);
   return process::Failed(
       absl::IsCancelled(done) ? done.code() : absl::StatusCode::kUnavailable,
-      {absl::StrCat("cannot copy table ", table, " from ", url),
-       absl::Utf8SafeCHexEscape(done.message().empty() ? dynamodb::ErrorType(done)
-                                                       : std::string(done.message())),
+      {copy + (can_resume ? " stopped, and can be resumed" : " could not begin"), why,
        can_resume
            ? "repeat the command to resume, or give it up: rm -r " + process::Quoted(directory_)
            : "check the URL, the table's name, and the variables "

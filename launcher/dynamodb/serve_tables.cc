@@ -76,24 +76,14 @@ absl::Status SaveAndRestart(Launcher& launcher, const ClusterRecord& record) {
 }
 
 // Returns the volume's URL.
-absl::StatusOr<std::string> CheckServed(const Launcher& launcher, const std::string& volume,
-                                        const AccessChange& change) {
+absl::StatusOr<std::string> CheckServed(const Launcher& launcher, const std::string& volume) {
   const ClusterRecord& record = launcher.record();
-  ASSIGN_OR_RETURN(dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
-  const dynamodb::HttpClient::Limits limits{.gives_up = launcher.options().interrupted};
-  dynamodb::ApiClient client(access, volume, limits);
+  ASSIGN_OR_RETURN(const dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
+  dynamodb::ApiClient client(access, volume, {.gives_up = launcher.options().interrupted});
   if (const absl::Status checked = client.CheckHealth().status(); !checked.ok())
     return process::Failed(absl::StatusCode::kUnavailable,
                            DynamodbProblem(record, std::string(checked.message())));
-  if (change.listen.empty() || record.dynamodb_listener.address.empty())
-    return access.Url(client.address(), volume);
-  access.addresses = {OwnAddressOf(record.dynamodb_listener)};
-  const absl::Status listens = dynamodb::ApiClient(access, volume, limits).CheckHealth().status();
-  if (listens.ok()) return access.Url(client.address(), volume);
-  return process::Failed(absl::StatusCode::kUnavailable,
-                         {"DynamoDB is not served at " + record.dynamodb_listener.address,
-                          std::string(listens.message()),
-                          process::Command({"dynamodb", volume, "--listen", "HOST:PORT|none"})});
+  return access.Url(client.address(), volume);
 }
 
 }  // namespace
@@ -138,7 +128,21 @@ absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& v
     record.clones.push_back(volume);
   RETURN_IF_ERROR(SaveClusterSettings(launcher, change));
   RETURN_IF_ERROR(SaveAndRestart(launcher, record));
-  return CheckServed(launcher, volume, change);
+  return CheckServed(launcher, volume);
+}
+
+absl::Status CheckTablesListener(const Launcher& launcher, const std::string& volume) {
+  const TablesListener& listener = launcher.record().dynamodb_listener;
+  if (listener.address.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(dynamodb::ApiAccess access, DynamodbAccessOf(launcher.dir()));
+  access.addresses = {OwnAddressOf(listener)};
+  dynamodb::ApiClient client(access, volume, {.gives_up = launcher.options().interrupted});
+  const absl::Status listens = client.CheckHealth().status();
+  if (listens.ok()) return absl::OkStatus();
+  return process::Failed(
+      absl::StatusCode::kUnavailable,
+      {"DynamoDB is not served at " + listener.address, std::string(listens.message()),
+       process::Command({"dynamodb", volume, "--listen", "HOST:PORT|none"})});
 }
 
 }  // namespace hexad::launcher

@@ -15,5 +15,7 @@ bool HoldsTables(const Launcher& launcher, const std::string& volume);
 // Returns the volume's URL, once a read through it has succeeded. It can be repeated after any failure.
 absl::StatusOr<std::string> ServeTables(Launcher& launcher, const std::string& volume,
                                         const AccessChange& change = {});
+// Fails unless the volume is served at the address of --listen, if there is one.
+absl::Status CheckTablesListener(const Launcher& launcher, const std::string& volume);
 
 }  // namespace hexad::launcher

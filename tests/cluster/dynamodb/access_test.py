@@ -1,11 +1,12 @@
 """hexad dynamodb --listen, from a second network namespace, and --allow-host and --allow-origin."""
 import http.client
 import json
+import socket
 import subprocess
 import sys
 import urllib.parse
 
-from harness import REFUSED, USAGE, attempt, main, run
+from harness import FAILED, REFUSED, USAGE, attempt, main, run
 from notation import TablesTest
 
 ADDRESS = "10.97.0.1:8000"
@@ -53,6 +54,15 @@ class Access(TablesTest):
         self.hexad("dynamodb", "shop", "--listen", ADDRESS, "--no-keys")
         self.hexad("dynamodb", "shop", "--allow-host", "none")
         self.assertEqual(self.from_container(ADDRESS), "['orders']\n")
+
+        self.hexad("down")
+        with socket.socket() as other_program:
+            other_program.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # beside connections in TIME_WAIT
+            other_program.bind(("10.97.0.1", 8000))
+            other_program.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 0)
+            self.assertIn(f"not served at {ADDRESS}", self.hexad("up"))
+            self.assertIn(f"not served at {ADDRESS}", self.hexad("dynamodb", "shop", code=FAILED))
+        self.wait_for("the listener", lambda: self.from_container(ADDRESS) == "['orders']\n")
 
         printed = self.json("dynamodb", "shop", "--keys")
         key = printed["access_key_id"], printed["secret_access_key"]
