@@ -89,6 +89,7 @@ struct Deployment {
   servers::PortRange clone_ports = {};
   std::vector<servers::EnginePrograms> programs = {};
   HostedTables dynamodb = {};
+  int highest_removed_node = 0;  // 7 for n7
 
   servers::ClonePolicy Clones() const;
   std::optional<process::Pod> FirstPod() const;  // if the Helm chart runs it

@@ -104,6 +104,8 @@ void DeploymentFields(JsonValue json, Deployment& deployment) {
   json.OmittedIf(deployment.server_names.empty(), "server_names", deployment.server_names);
   json.OmittedIf(deployment.clone_ports == servers::PortRange(), "clone_ports",
                  deployment.clone_ports, servers::PortRangeFields);
+  json.OmittedIf(deployment.highest_removed_node == 0, "highest_removed_node",
+                 deployment.highest_removed_node);
   json.OmittedIfEmpty("programs", deployment.programs, ListOf(servers::EngineProgramsFields));
   json.OmittedIf(deployment.dynamodb.volumes.empty(), "dynamodb", deployment.dynamodb,
                  HostedTablesFields);

@@ -64,8 +64,8 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
       session.Say(absl::StrCat("would remove ", node.id, " from the cluster file"));
       return absl::OkStatus();
     }
-    const absl::Status removed = RemoveHostedNode(session, launcher, node.id);
-    return removed.ok() ? control::ForgetOrders(repairs, node.id) : removed;
+    RETURN_IF_ERROR(control::RetireNode(repairs, now, node.id));
+    return RemoveHostedNode(session, launcher, node.id);
   }
   if (options.flags.dry_run) {
     session.Say(

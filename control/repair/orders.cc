@@ -1,6 +1,8 @@
 #include "control/repair/orders.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -10,14 +12,17 @@
 #include "control/repair/space_watch.h"
 #include "control/repair/spreading.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 
 namespace hexad::control {
 namespace {
 
-absl::Status EditOrder(Repairs& repairs, const std::string& node,
-                       const std::function<void(compute::NodeOrder&)>& edit) {
+constexpr size_t kMostRetiredNodes = 256;
+
+absl::Status EditOrders(Repairs& repairs, const std::string& node,
+                        const std::function<void(compute::NodeOrders&)>& edit) {
   const auto stored = repairs.repairer().ChangeOrders([&](compute::NodeOrders& orders) {
-    edit(orders[NodeId(node)]);
+    edit(orders);
     return absl::OkStatus();
   });
   if (stored.ok()) return absl::OkStatus();
@@ -26,6 +31,12 @@ absl::Status EditOrder(Repairs& repairs, const std::string& node,
       {absl::StrCat("the request for ", node, " may not have been stored"),
        std::string(stored.status().message()),
        absl::StrCat(process::Command({"doctor"}), ", then run the command again")});
+}
+
+absl::Status EditOrder(Repairs& repairs, const std::string& node,
+                       const std::function<void(compute::NodeOrder&)>& edit) {
+  return EditOrders(repairs, node,
+                    [&](compute::NodeOrders& orders) { edit(orders[NodeId(node)]); });
 }
 
 void AddMove(const Move& move, Incarnation disk, compute::NodeOrder& order) {
@@ -153,6 +164,22 @@ absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until) {
 absl::Status ForgetOrders(Repairs& repairs, const std::string& node) {
   absl::Status forgotten = EditOrder(repairs, node, [](compute::NodeOrder& order) { order = {}; });
   return forgotten.ok() ? StopSpreadingOver(repairs, NodeId(node)) : forgotten;
+}
+
+absl::Status RetireNode(Repairs& repairs, const compute::RepairState& now,
+                        const std::string& node) {
+  const auto retire = [&](compute::NodeOrders& orders) {
+    std::vector<NodeId> retired;
+    for (const auto& [id, order] : orders) {
+      if (!now.health.nodes.contains(id)) retired.push_back(id);
+    }
+    // On hosts, a later node has a higher number.
+    const auto age = [](const NodeId& id) { return std::pair(id.value().size(), id); };
+    if (retired.size() >= kMostRetiredNodes) orders.erase(std::ranges::min(retired, {}, age));
+    orders[NodeId(node)] = {.drained = true};
+  };
+  RETURN_IF_ERROR(EditOrders(repairs, node, retire));
+  return StopSpreadingOver(repairs, NodeId(node));
 }
 
 }  // namespace hexad::control

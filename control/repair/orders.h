@@ -34,5 +34,8 @@ absl::StatusOr<RepairGoal> CancelMove(Repairs& repairs, const Move& move);
 absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until);
 
 absl::Status ForgetOrders(Repairs& repairs, const std::string& node);
+// For a node that still runs after its removal. The hosts' cluster files list it until their next
+// join, so it must stay drained, or their repairers would give it segments and a vote.
+absl::Status RetireNode(Repairs& repairs, const compute::RepairState& now, const std::string& node);
 
 }  // namespace hexad::control

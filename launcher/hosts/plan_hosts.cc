@@ -22,13 +22,16 @@ namespace {
 
 constexpr int kNodesPerZone = kCopies / kDefaultAzs;
 
-// The founders are n1 to n6. A removed founder's number is not reused.
+int NumberOfNode(const std::string& id) {
+  int number = 0;
+  return absl::SimpleAtoi(id.substr(1), &number) ? number : 0;
+}
+
+// The founders are n1 to n6. A removed node's number is not reused, because it stays drained.
 int NextNodeNumber(const ClusterRecord& record) {
-  int highest = record.founders.empty() ? 0 : kCopies;
-  for (const NodeRecord& node : record.nodes) {
-    int number = 0;
-    if (absl::SimpleAtoi(node.id.substr(1), &number)) highest = std::max(highest, number);
-  }
+  int highest =
+      std::max(record.founders.empty() ? 0 : kCopies, record.deployment.highest_removed_node);
+  for (const NodeRecord& node : record.nodes) highest = std::max(highest, NumberOfNode(node.id));
   return highest + 1;
 }
 
@@ -338,6 +341,8 @@ std::vector<NodeRecord> NodesOn(const ClusterRecord& record, const HostRecord& h
 ClusterRecord WithoutHostedNode(ClusterRecord record, const std::string& id) {
   if (record.FindNode(id)->added == 0) record.founders = record.Founders().nodes;
   std::erase_if(record.nodes, [&](const NodeRecord& node) { return node.id == id; });
+  int& highest = record.deployment.highest_removed_node;
+  highest = std::max(highest, NumberOfNode(id));
   std::vector<HostRecord> hosts = record.deployment.hosts;
   std::erase_if(hosts, [&](const HostRecord& host) { return NodesOn(record, host).empty(); });
   record.deployment.hosts = std::move(hosts);

@@ -3,12 +3,13 @@
 
 tests/hosts covers the same with systemd, the package and database servers.
 """
+import json
 import shutil
 import sys
 import time
 import unittest
 
-from harness import PATIENCE_S, REFUSED
+from harness import PATIENCE_S, REFUSED, attempt
 from harness.loopback import OWN_ADDRESSES, LoopbackTest
 
 H1, H2, H3, H4 = OWN_ADDRESSES
@@ -150,9 +151,13 @@ class DeployTest(LoopbackTest):
         self.join(H1, H2, H3, H4)
         self.hexad("up")
         self.hexad("node", "remove", "n5", code=REFUSED)
+        as_on_hosts = shutil.copytree(self.directory, self.scratch / "copy")
         for node in ("n5", "n6"):
             self.hexad("node", "drain", node)
             said = self.hexad("node", "remove", node)
+            # The hosts still list it, and must not move the next node's segments to it.
+            seen = json.loads(attempt(self.program, "--dir", as_on_hosts, "status", "--json").stdout)["nodes"]
+            self.assertIn((node, True), [(one["id"], one["drained"]) for one in seen])
         self.assertIn(f"root@{H3} \"systemctl stop 'hexad-*'", said)
         self.power_off(H3)
         self.assertEqual([host["name"] for host in self.json("init")["hosts"]], [H1, H2, H4])
@@ -161,6 +166,13 @@ class DeployTest(LoopbackTest):
         self.await_findings(lambda text: not text)
         self.wait_for("a zone to spare", lambda: self.status()["can_lose"]["write"]["azs"] == 1)
         self.assertIn("before", self.hexad("page", "main", "0"))
+
+        # A new node would inherit a removed one's order with its name.
+        for expected in ["n9", "n10"], ["n11", "n12"]:
+            self.hexad("init", "--hosts", f"a={H1},b={H2},c={H4},c={H3}")
+            self.assertEqual([node["id"] for node in self.status()["nodes"]][-2:], expected)
+            for node in expected:
+                self.hexad("node", "remove", node)
 
     def test_recover(self):
         """A lost quorum is recovered once the user has started the nodes and stopped the writers."""
