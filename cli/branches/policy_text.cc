@@ -29,6 +29,9 @@ std::string ExpiryText(const control::VolumePicture& volume, const control::Clus
   for (const control::VolumePicture& other : cluster.volumes) {
     if (other.policy.IsCloneOf(volume.name, policy)) return "kept for " + other.name;
   }
+  for (const compute::SnapshotInfo& snapshot : volume.snapshots) {
+    if (snapshot.kind == compute::SnapshotKind::kNamed) return "kept for snapshot " + snapshot.name;
+  }
   if (!volume.writer.empty())
     return DurationText(absl::Milliseconds(policy.expire_ms)) + " after use";
   const int64_t left_ms = policy.used_ms + policy.expire_ms - now_ms;

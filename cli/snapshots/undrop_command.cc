@@ -39,7 +39,8 @@ absl::StatusOr<std::vector<VolumeEntry>> ChooseDropped(const launcher::Launcher&
     return process::Failed(
         absl::StatusCode::kNotFound,
         {"no dropped volume " + name + (id.empty() ? "" : " with the id " + id) + " is kept",
-         "a drop can be undone for 24 hours, except that of a clone without named snapshots",
+         "a drop can be undone for 24 hours, except that of a mirror, an empty volume or a clone "
+         "without named snapshots, and one before level 4",
          process::Command({"volume", "list"})});
   }
   const std::string& group = all.front().policy.snapshot->group;
