@@ -137,6 +137,8 @@ real_size_reports() {
   done
   real_size_sql "$1" "ALTER TABLE pgbench_accounts SET (autovacuum_enabled = off);
     UPDATE pgbench_accounts SET abalance = 1 WHERE aid % 150 = 0" # two pages in five
+  # Otherwise the first mode would pay for pruning those pages, and for writing them.
+  real_size_sql "$1" "SET hexad.parallel_query = off; SELECT ${queries[sum]}; CHECKPOINT" >/dev/null
   for mode in auto off; do
     real_size_drop_kernel_cache "$1"
     real_size_time "$1" "$2/changed-$mode" real_size_sql "$1" "SET hexad.parallel_query = $mode; SELECT ${queries[sum]}"

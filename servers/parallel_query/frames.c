@@ -12,6 +12,9 @@
 
 // Once the server has scattered blocks to read, it asks for those of so many frames at a time.
 enum { kFramesAhead = 16 };
+// If the nodes leave the server more than a tenth of a sample, reading all blocks in a row is faster.
+// It then does that for a stretch, and takes another sample.
+enum { kSampleBlocks = 1024, kMostLeftInSample = kSampleBlocks / 10, kStretchBlocks = 32768 };
 
 struct FrameReader {
   Relation table;
@@ -28,6 +31,9 @@ struct FrameReader {
   int first_queued;
   int queued;
   bool is_prefetching;
+  BlockNumber sampled;         // by the nodes
+  BlockNumber left_in_sample;  // of those, for the server
+  bool begins_stretch;         // with the next frame
   MemoryContextCallback at_reset;
 };
 
@@ -139,7 +145,13 @@ static bool ReceiveFrame(FrameReader* reader, Frame* out) {
   const BlockNumber left = BlocksLeftInSegment(reader);
   if (left == 0) return false;
   *out = (Frame){reader->next_block, left, kScanNoNode, out->result, NULL};
-  for (;;) {
+  if (reader->begins_stretch) {
+    EndScan(reader);
+    reader->begins_stretch = false;
+    out->blocks = Min(left, kStretchBlocks);
+    out->refusal = "too many pages have changed since VACUUM";
+  }
+  while (out->refusal == NULL) {
     if (reader->scan == 0) out->refusal = StartScan(reader);
     if (out->refusal != NULL || ReadFromMount(reader, out)) break;
     EndScan(reader);
@@ -149,12 +161,21 @@ static bool ReceiveFrame(FrameReader* reader, Frame* out) {
   return true;
 }
 
+static void AddToSample(FrameReader* reader, BlockNumber blocks, BlockNumber left) {
+  reader->sampled += blocks;
+  reader->left_in_sample += left;
+  if (reader->sampled < kSampleBlocks) return;
+  reader->begins_stretch = reader->left_in_sample > kMostLeftInSample && !ScansAlways();
+  reader->sampled = reader->left_in_sample = 0;
+}
+
 // Scattered blocks would each wait for a round trip. The kernel reads dense ones ahead by itself.
 static void PrefetchScattered(FrameReader* reader, const Frame* frame) {
   if (frame->node == kScanNoNode || (BlockNumber)frame->result->len < frame->blocks) return;
   const char* verdicts = frame->result->data;
   BlockNumber wanted = 0;
   for (BlockNumber i = 0; i < frame->blocks; ++i) wanted += verdicts[i] == kScanReadHere;
+  AddToSample(reader, frame->blocks, wanted);
   if (wanted == 0 || wanted > frame->blocks / 2) return;
   reader->is_prefetching = true;
   for (BlockNumber i = 0; i < frame->blocks; ++i) {

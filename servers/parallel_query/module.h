@@ -35,6 +35,8 @@ CustomPath* NewScanPath(PlannerInfo* root, RelOptInfo* table, PathTarget* target
 extern const CustomScanMethods kScanPlanMethods;
 // For ExecScan. Neither node is used where rows are locked or updated.
 bool RecheckNothing(ScanState* node, TupleTableSlot* slot);
+// hexad.parallel_query is `always`.
+bool ScansAlways(void);
 // Explains expressions of that node's plan, as a list.
 void ExplainPushedDown(PlanState* node, List* expressions, List* ancestors, ExplainState* explain);
 // Runs a scan whose path wants totals to its end, and returns its number of rows.

@@ -28,6 +28,8 @@ PG_MODULE_MAGIC;
 
 enum { kOff, kAuto, kAlways };
 static int mode = kAuto;
+
+bool ScansAlways(void) { return mode == kAlways; }
 static bool may_scroll;  // the statement that is being planned
 static planner_hook_type next_planner_hook;
 static set_rel_pathlist_hook_type next_table_hook;

@@ -106,6 +106,19 @@ class ParallelQuery(SupervisedTest):
         self.assertEqual(query(self.port, "SHOW shared_preload_libraries"), "")
         self.assertEqual(query(self.port, REPORT), "(300,2100)")
 
+    def test_auto_reads_a_table_with_many_changed_pages_itself(self):
+        db = self.serve("--parallel-query")
+        ask(db, *ORDERS)
+        statement = "SELECT (count(*), sum(total))::text FROM orders"
+        ask(db, "UPDATE orders SET total = total + 1 WHERE id % 5000 = 0", "CHECKPOINT")
+        self.assertNotIn("Read here because", plan_of(db, statement))
+        ask(db, "UPDATE orders SET total = total + 1 WHERE id % 300 = 0", "CHECKPOINT")
+        self.assertIn("Read here because: too many pages have changed", plan_of(db, statement))
+        result = ask(db, statement)
+        self.assertEqual(ask(db, OFF, statement), result)
+        ask(db, ALWAYS)
+        self.assertNotIn("Read here because", plan_of(db, statement))
+
     def test_a_server_without_a_module_refuses_the_flag_and_keeps_running(self):
         self.start()
         self.hexad("postgres", "db")
