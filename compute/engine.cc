@@ -40,7 +40,7 @@ std::optional<Duration> VolumeStatus::ShortenedWindow() const {
   const quorum::RetentionMark& oldest = manifest.marks.front();
   const quorum::RetentionMark& newest = manifest.marks.back();
   const Duration window = Duration::Micros(newest.time.value() - oldest.time.value());
-  // The newest mark can trail the log by a step, which is a 32nd of the limit.
+  // The newest mark trails the log. This allows for two of RetentionMarks::kSteps.
   const uint64_t least_bytes = log_limit_bytes - log_limit_bytes / 16;
   const bool is_limited = window.millis() < manifest.retention.window_ms &&
                           newest.log_bytes - oldest.log_bytes >= least_bytes;

@@ -35,7 +35,8 @@ absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until);
 
 absl::Status ForgetOrders(Repairs& repairs, const std::string& node);
 // For a node that still runs after its removal. The hosts' cluster files list it until their next
-// join, so it must stay drained, or their repairers would give it segments and a vote.
+// join, so it must stay drained, or their repairers would move segments and a vote to it. The orders
+// keep the latest 256 such nodes.
 absl::Status RetireNode(Repairs& repairs, const compute::RepairState& now, const std::string& node);
 
 }  // namespace hexad::control

@@ -13,8 +13,8 @@
 // Once the server has scattered blocks to read, it asks for those of so many frames at a time.
 enum { kFramesAhead = 16 };
 // If the nodes leave the server more than a tenth of a sample, reading all blocks in a row is faster.
-// It then does that for a stretch, and takes another sample.
-enum { kSampleBlocks = 1024, kMostLeftInSample = kSampleBlocks / 10, kStretchBlocks = 32768 };
+// It then does that for a stretch, and takes another sample. Stretches grow while samples stay bad.
+enum { kSampleBlocks = 1024, kMostLeftInSample = kSampleBlocks / 10, kLongestStretch = 32768 };
 
 struct FrameReader {
   Relation table;
@@ -33,6 +33,7 @@ struct FrameReader {
   bool is_prefetching;
   BlockNumber sampled;         // by the nodes
   BlockNumber left_in_sample;  // of those, for the server
+  BlockNumber stretch;         // after the last sample; 0 if that was good
   bool begins_stretch;         // with the next frame
   MemoryContextCallback at_reset;
 };
@@ -148,8 +149,8 @@ static bool ReceiveFrame(FrameReader* reader, Frame* out) {
   if (reader->begins_stretch) {
     EndScan(reader);
     reader->begins_stretch = false;
-    out->blocks = Min(left, kStretchBlocks);
-    out->refusal = "too many pages have changed since VACUUM";
+    out->blocks = Min(left, reader->stretch);
+    out->refusal = "the nodes left too many pages to the server";
   }
   while (out->refusal == NULL) {
     if (reader->scan == 0) out->refusal = StartScan(reader);
@@ -166,16 +167,14 @@ static void AddToSample(FrameReader* reader, BlockNumber blocks, BlockNumber lef
   reader->left_in_sample += left;
   if (reader->sampled < kSampleBlocks) return;
   reader->begins_stretch = reader->left_in_sample > kMostLeftInSample && !ScansAlways();
+  const BlockNumber longer = Min(Max(4 * reader->stretch, kSampleBlocks), kLongestStretch);
+  reader->stretch = reader->begins_stretch ? longer : 0;
   reader->sampled = reader->left_in_sample = 0;
 }
 
 // Scattered blocks would each wait for a round trip. The kernel reads dense ones ahead by itself.
-static void PrefetchScattered(FrameReader* reader, const Frame* frame) {
-  if (frame->node == kScanNoNode || (BlockNumber)frame->result->len < frame->blocks) return;
+static void PrefetchScattered(FrameReader* reader, const Frame* frame, BlockNumber wanted) {
   const char* verdicts = frame->result->data;
-  BlockNumber wanted = 0;
-  for (BlockNumber i = 0; i < frame->blocks; ++i) wanted += verdicts[i] == kScanReadHere;
-  AddToSample(reader, frame->blocks, wanted);
   if (wanted == 0 || wanted > frame->blocks / 2) return;
   reader->is_prefetching = true;
   for (BlockNumber i = 0; i < frame->blocks; ++i) {
@@ -189,7 +188,11 @@ bool ReadFrame(FrameReader* reader, Frame* out) {
     Frame* frame = &reader->queue[(reader->first_queued + reader->queued) % kFramesAhead];
     if (!ReceiveFrame(reader, frame)) break;
     ++reader->queued;
-    PrefetchScattered(reader, frame);
+    if (frame->node == kScanNoNode || (BlockNumber)frame->result->len < frame->blocks) continue;
+    BlockNumber left = 0;
+    for (BlockNumber i = 0; i < frame->blocks; ++i) left += frame->result->data[i] == kScanReadHere;
+    AddToSample(reader, frame->blocks, left);
+    PrefetchScattered(reader, frame, left);
   }
   if (reader->queued == 0) return false;
   *out = reader->queue[reader->first_queued];

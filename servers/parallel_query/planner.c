@@ -28,12 +28,12 @@ PG_MODULE_MAGIC;
 
 enum { kOff, kAuto, kAlways };
 static int mode = kAuto;
-
-bool ScansAlways(void) { return mode == kAlways; }
 static bool may_scroll;  // the statement that is being planned
 static planner_hook_type next_planner_hook;
 static set_rel_pathlist_hook_type next_table_hook;
 static create_upper_paths_hook_type next_upper_hook;
+
+bool ScansAlways(void) { return mode == kAlways; }
 
 // As shares of seq_page_cost and cpu_operator_cost, from the elapsed time of scans on two cores.
 static const double kNodePageShare = 0.5;

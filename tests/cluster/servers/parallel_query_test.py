@@ -6,6 +6,7 @@ import contextlib
 import os
 import pathlib
 import random
+import re
 import shutil
 import tempfile
 import threading
@@ -112,8 +113,11 @@ class ParallelQuery(SupervisedTest):
         statement = "SELECT (count(*), sum(total))::text FROM orders"
         ask(db, "UPDATE orders SET total = total + 1 WHERE id % 5000 = 0", "CHECKPOINT")
         self.assertNotIn("Read here because", plan_of(db, statement))
-        ask(db, "UPDATE orders SET total = total + 1 WHERE id % 300 = 0", "CHECKPOINT")
-        self.assertIn("Read here because: too many pages have changed", plan_of(db, statement))
+        ask(db, "UPDATE orders SET total = total + 1 WHERE id % 300 = 0 AND id < 90000", "CHECKPOINT")
+        plan = plan_of(db, statement)
+        self.assertIn("Read here because: the nodes left too many pages", plan)
+        # The nodes take over again after one stretch.
+        self.assertIn(int(re.search(r"(\d+) read here", plan)[1]), range(1024, 1600))
         result = ask(db, statement)
         self.assertEqual(ask(db, OFF, statement), result)
         ask(db, ALWAYS)
