@@ -166,7 +166,9 @@ absl::Status MergeChange(const RemoteChange& change, const std::string& key, Sto
   ASSIGN_OR_RETURN(const bool is_news, feed.IsNews(key, change.stamp));
   if (!is_news && !(change.is_deleted && IsExpiry(table, change.item))) return absl::OkStatus();
   ASSIGN_OR_RETURN(Item before, ReadItem(store, table, key));
-  if (!is_news && !HasAttributesOf(before, change.item)) return absl::OkStatus();
+  // A copy lacks what had expired in its seed, and passes that on in case the seed is lost.
+  const bool was_not_copied = table.is_loading() && !Exists(before);
+  if (!is_news && !was_not_copied && !HasAttributesOf(before, change.item)) return absl::OkStatus();
   RETURN_IF_ERROR(
       ApplyChange(store, table, {key, std::move(before), change.is_deleted ? Item() : change.item})
           .status());

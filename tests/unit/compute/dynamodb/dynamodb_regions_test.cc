@@ -63,9 +63,8 @@ class TestRegion {
   MemoryTables tables_;
 };
 
-TEST(DynamodbRegions, AWriteThatExpiredInTheSeedStaysOutOfANewRegion) {
-  TestRegion origin("origin");
-  TestRegion seed("seed");
+// Only the seed has TTL. It expires a write whose version it has forgotten.
+void ExpireAForgottenWrite(TestRegion& origin, TestRegion& seed) {
   origin.SetPeers({"seed"});
   seed.SetPeers({"origin"}, "origin");
   seed.PullAllOf(origin);
@@ -79,14 +78,36 @@ TEST(DynamodbRegions, AWriteThatExpiredInTheSeedStaysOutOfANewRegion) {
     "TimeToLiveSpecification": {"Enabled": true, "AttributeName": "t"}})");
   ASSERT_TRUE(seed.RunJob(Job::Kind::kFillIndex));
   ASSERT_TRUE(seed.RunJob(Job::Kind::kExpireItems));
+}
 
-  TestRegion joiner("joiner");
+void Join(TestRegion& joiner, TestRegion& origin, TestRegion& seed) {
   origin.SetPeers({"joiner", "seed"});
   seed.SetPeers({"joiner", "origin"});
   joiner.SetPeers({"origin", "seed"}, "seed");
   joiner.PullAllOf(seed);
+}
+
+TEST(DynamodbRegions, AWriteThatExpiredInTheSeedStaysOutOfANewRegion) {
+  TestRegion origin("origin");
+  TestRegion seed("seed");
+  TestRegion joiner("joiner");
+  ASSERT_NO_FATAL_FAILURE(ExpireAForgottenWrite(origin, seed));
+  Join(joiner, origin, seed);
   joiner.PullAllOf(origin);
   EXPECT_TRUE(joiner.IsEmpty());
+}
+
+TEST(DynamodbRegions, ANewRegionPassesOnTheExpiriesOfItsLostSeed) {
+  TestRegion origin("origin");
+  TestRegion seed("seed");
+  TestRegion joiner("joiner");
+  ASSERT_NO_FATAL_FAILURE(ExpireAForgottenWrite(origin, seed));
+  Join(joiner, origin, seed);
+  origin.SetPeers({"joiner"});
+  joiner.SetPeers({"origin"});
+  ASSERT_FALSE(origin.IsEmpty());
+  origin.PullAllOf(joiner);
+  EXPECT_TRUE(origin.IsEmpty());
 }
 
 }  // namespace
