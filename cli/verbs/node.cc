@@ -72,11 +72,13 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
         absl::StrCat("would stop ", node.id, " and delete its directory: it holds no segments"));
     return absl::OkStatus();
   }
+  // A later node of this id would inherit its orders. While it is listed, the command can be repeated.
+  RETURN_IF_ERROR(launcher.Stop({node.id}));
+  RETURN_IF_ERROR(control::ForgetOrders(repairs, node.id));
   RETURN_IF_ERROR(launcher::RemoveNode(launcher, node.id));
   NoteRemoved(session, launcher, node.id);
   session.Say(absl::StrCat("removed ", node.id, ", and deleted its directory"));
-  // A later node of this id would be drained from its start.
-  return control::ForgetOrders(repairs, node.id);
+  return absl::OkStatus();
 }
 
 }  // namespace
