@@ -45,7 +45,7 @@ class Soak(ChaosTest):
     @unittest.skipUnless(HAS_LOOP_DISKS, "needs root")
     def test_power_cuts(self):
         for workload in "pages", "postgres":  # a server has its own mount namespace
-            self.soak(workload, "2s power-cut az:a,az:b,az:c", seconds=0)
+            self.soak(workload, "5s wait\n2s power-cut az:a,az:b,az:c", seconds=0)
 
     def test_random_faults_are_saved_and_replayed(self):
         first = self.chaos("--seed", SEED, "--seconds", "15s")
