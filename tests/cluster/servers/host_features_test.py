@@ -60,12 +60,15 @@ class Upgrade(FeatureTest):
     engine = "postgres"
 
     def test_upgrade_and_undo(self):
+        # Debian's 15 can be a later minor release than conda-forge's 18, which then cannot restore its schemas.
+        has_15 = "--bin", f"postgres={programs('postgresql-15')}"
+        self.renew_bundles(*has_15)
         self.start_all()
         served = self.json("postgres")
         old = ask(served, "CREATE TABLE t AS SELECT 42; SHOW server_version")
         new = programs("postgresql-18")
         self.assertIn("init --bin", self.hexad("postgres", "--upgrade", "18", "--bin", new, code=REFUSED))
-        self.renew_bundles("--bin", f"postgres={new}")
+        self.renew_bundles(*has_15, "--bin", f"postgres={new}")
         undo = self.json("postgres", "--upgrade", "18")["undo_lsn"]
         self.assertRegex(ask(served, "SELECT *, version() FROM t"), r"^42\|PostgreSQL 18")
         self.hexad("backtrack", "postgres", "--to", undo)
@@ -93,5 +96,5 @@ class Mysql(FeatureTest):
 
 
 if __name__ == "__main__":
-    install_or_skip("postgresql-18", "mysql-9")
+    install_or_skip("postgresql-15", "postgresql-18", "mysql-9")
     main(private_network=True)
