@@ -124,6 +124,10 @@ absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
   return clone;
 }
 
+absl::Status RememberClone(Launcher& launcher, const std::string& clone) {
+  return Remember(launcher, clone, true);
+}
+
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {
   if (launcher.WriterState() == ProcessState::kUp) {
     absl::Status closed = launcher.client().CloseVolume(clone, kClose);

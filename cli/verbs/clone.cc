@@ -106,13 +106,14 @@ Effects EffectsOfBranch(const launcher::Launcher& launcher, const BranchFlags& f
                         const launcher::BranchRequest& request, const launcher::BranchPlan& plan) {
   const control::ServerSpec server = plan.server.value_or(control::ServerSpec());
   Effects effects;
+  const bool has_server = FindServerSpec(launcher, plan.parent.name).ok();
   if (request.reset) {
     effects = EffectsOfReset(server, launcher.record().on_hosts());
     if (plan.existing)
       effects.insert(effects.begin(),
                      "discard the data of volume " + plan.existing->name + ", and its history");
   }
-  if ((request.reset || !plan.existing) && FindServerSpec(launcher, plan.parent.name).ok())
+  if ((request.reset || !plan.existing) && has_server)
     effects.emplace_back(
         "detach its server from the parent's replication, archives, scheduled jobs and remote "
         "tables");
@@ -122,9 +123,10 @@ Effects EffectsOfBranch(const launcher::Launcher& launcher, const BranchFlags& f
                                 ", unless that text ran last"
                           : "run " + flags.init_sql + " before the first client connects");
   }
-  if (request.expire_ms > 0)
-    effects.push_back("pause it when idle, and drop it after " + flags.expire +
-                      " without a client");
+  if (request.expire_ms > 0) {
+    effects.push_back(absl::StrCat(has_server ? "pause it when idle, and " : "", "drop it after ",
+                                   flags.expire, " without a client"));
+  }
   if (request.expire_ms == 0) effects.emplace_back("never let it expire");
   if (flags.serve)
     effects.emplace_back("start its server, or restart it if the new settings need that");
@@ -191,9 +193,13 @@ void ShowClone(const Session& session, launcher::Launcher& launcher, const Clone
   session.Print(json);
 }
 
-// Otherwise each start of the compute would open it, which counts as a use.
-absl::Status ForgetIfExpiring(launcher::Launcher& launcher, const std::string& clone) {
-  if (std::ranges::count(launcher.record().clones, clone) == 0) return absl::OkStatus();
+// The compute must not open an expiring clone at each start, because that counts as a use.
+absl::Status UpdateStartList(launcher::Launcher& launcher, const launcher::BranchRequest& request) {
+  const std::string& clone = request.clone.name();
+  if (std::ranges::count(launcher.record().clones, clone) == 0) {
+    const bool stops_expiring = request.expire_ms == 0 && launcher::HoldsTables(launcher, clone);
+    return stops_expiring ? launcher::RememberClone(launcher, clone) : absl::OkStatus();
+  }
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), clone));
   return volume.policy.expire_ms == 0 ? absl::OkStatus() : launcher::ForgetClone(launcher, clone);
 }
@@ -230,7 +236,7 @@ absl::Status MakeBranch(const Session& session, launcher::Launcher& launcher, Cl
     RETURN_IF_ERROR(jobs.EnsureRunner());
     session.Say(absl::StrCat("it expires after ", options.branch.expire, " without a client"));
   }
-  if (!options.branch.serve) return ForgetIfExpiring(launcher, options.name);
+  if (!options.branch.serve) return UpdateStartList(launcher, request);
   ASSIGN_OR_RETURN(const auto server, launcher::ServeBranch(launcher, request.clone, endpoint));
   PrintRunningServer(session, server);
   return absl::OkStatus();

@@ -58,6 +58,16 @@ class Branches(TablesTest):
         self.use("used")
         self.assertEqual(self.get(p="a"), item(p="a"))
 
+    def test_a_branch_that_no_longer_expires_is_opened_at_each_start(self):
+        self.create("orders")
+        expiring = "clone", "shop", "kept", "--expire", "1h"
+        self.assertNotIn("pause", self.hexad(*expiring, "--dry-run"))
+        self.hexad(*expiring)
+        self.hexad("clone", "shop", "kept", "--if-missing", "--expire", "never")
+        self.hexad("restart", "compute")
+        writers = {volume["name"]: volume["writer"] for volume in self.status()["volumes"]}
+        self.assertTrue(writers["kept"], writers)
+
 
 if __name__ == "__main__":
     main()
