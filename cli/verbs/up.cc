@@ -46,11 +46,19 @@ std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, doub
 std::string RetainedLog(const control::ClusterStatus& cluster) {
   uint64_t on_each_node = 0;
   uint64_t on_all = 0;
+  uint64_t automatic = 0;
   const control::VolumePicture* most = nullptr;
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.mode == compute::VolumeMode::kOpening) return "";  // its limit is not known yet
-    on_each_node += volume.retained_log_limit;
-    on_all += volume.retained_log_limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
+    uint64_t limit = volume.retained_log_limit;
+    if (volume.has_automatic_log_limit) {
+      // Each automatic limit is half of the spare space, which all of them share.
+      const uint64_t spare = std::max(2 * limit, automatic);
+      limit = std::min(limit, spare - automatic);
+      automatic += limit;
+    }
+    on_each_node += limit;
+    on_all += limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
     if (most == nullptr || std::pair(volume.retained_log_limit, volume.own_bytes) >
                                std::pair(most->retained_log_limit, most->own_bytes)) {
       most = &volume;

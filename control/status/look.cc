@@ -228,6 +228,8 @@ void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
   if (said.has_reads()) volume.reads = ReadStatisticsOf(said.reads());
   volume.retained_from = said.history().retained_from();
   volume.retained_log_limit = LogLimitOf(said.history());
+  volume.has_automatic_log_limit =
+      said.history().retention_log_bytes() == quorum::Retention::kAutomaticLog;
   volume.is_log_limited = said.history().is_log_limited();
   for (const v1::Lease& lease : said.leases()) {
     volume.leases.push_back({lease.read_point(), lease.ends_in_ms()});

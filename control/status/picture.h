@@ -266,7 +266,8 @@ struct VolumePicture {
   int64_t retained_time_us = 0;  // of that commit; 0: not known
   bool is_log_limited = false;   // the log limit has made its history shorter than the window
   std::vector<compute::SnapshotInfo> snapshots = {};  // oldest first
-  uint64_t retained_log_limit = 0;     // log that each node may keep, so that it can go back
+  uint64_t retained_log_limit = 0;  // log that each node may keep, so that it can go back
+  bool has_automatic_log_limit = false;
   int64_t retention_window_ms = 0;     // 0: not known
   std::set<std::string> held_by = {};  // readers and unreleased clones that delay its GC
   std::vector<LeasePicture> leases = {};

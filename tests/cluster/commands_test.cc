@@ -9,6 +9,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <regex>
 #include <string>
 #include <vector>
 
@@ -115,6 +116,17 @@ TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
   EXPECT_THAT(Run({"up"}).out, testing::ContainsRegex("at most [0-9.]+ [GT]i?B per node"));
   ASSERT_EQ(Run({"volume", "retain", "main", "--retention-log", "2GiB"}).exit_code, 0);
   EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 2 GiB per node, 12 GiB in total"));
+}
+
+TEST_F(Commands, UpCountsTheSpareSpaceOnlyOnceForAutomaticLogLimits) {
+  for (const char* clone : {"a", "b", "c", "d", "e"})
+    ASSERT_EQ(Run({"clone", "main", clone}).exit_code, 0);
+  const std::string out = Run({"up"}).out;
+  std::smatch size;
+  ASSERT_TRUE(std::regex_search(out, size, std::regex("at most ([0-9.]+) ([GT])i?B per node")));
+  const double gib = std::stod(size[1]) * (size[2] == "T" ? 1024 : 1);
+  const uint64_t one = Run({"status", "--json"}).Json()["volumes"][0]["log_limit_bytes"];
+  EXPECT_LT(gib, 3.0 * static_cast<double>(one >> 20) / 1024) << out;
 }
 
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {
