@@ -186,6 +186,7 @@ Json TablesJson(const control::TablesPicture& tables) {
   if (!json.is_object()) return nullptr;
   json.erase("hot_keys");  // a status is often shared, and keys are users' data
   json["url"] = tables.url;
+  json["listen"] = tables.listen.empty() ? Json(nullptr) : Json(tables.listen);
   return json;
 }
 

@@ -216,8 +216,10 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterSta
       << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume, placement);
   if (!volume.server.empty() && !placement.zone.empty()) out << "   zone " << placement.zone;
   if (!volume.sql.empty()) out << "   sql " << volume.sql;
-  if (volume.tables)
+  if (volume.tables) {
     out << "\n  DynamoDB " << volume.tables->url << "   " << volume.tables->summary;
+    if (!volume.tables->listen.empty()) out << "   listens at " << volume.tables->listen;
+  }
   out << "\n";
   out << "  Write quorum " << slack.write_need << "/" << slack.of << " "
       << WriteVerdict(volume, slack, cluster, colour) << " (" << slack.up << " up"

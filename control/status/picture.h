@@ -226,6 +226,7 @@ struct TablesPicture {
   std::string url;
   std::string description;  // JSON, from the writer
   std::string summary = {};
+  std::string listen = {};  // the address of --listen, if it responds
   std::vector<process::Problem> problems = {};
 };
 

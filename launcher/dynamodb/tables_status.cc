@@ -76,9 +76,12 @@ void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
   std::map<std::string, std::future<absl::StatusOr<nlohmann::json>>> overviews;
   for (const std::string& address : access->addresses)
     overviews[address] = std::async(std::launch::async, ReadOverview, *access, address, timeout);
+  std::string listen;
   if (const TablesListener& listener = dir.record().dynamodb_listener; !listener.address.empty()) {
     const absl::Status listens = ReadOverview(*access, OwnAddressOf(listener), timeout).status();
-    if (!listens.ok()) {
+    if (listens.ok()) {
+      listen = listener.address;
+    } else {
       problems.push_back({"DynamoDB is not served at " + listener.address,
                           std::string(listens.message()),
                           process::Command({"logs", kEndpointAlias})});
@@ -96,6 +99,7 @@ void AddTablesStatus(const ClusterDir& dir, process::Millis timeout,
       volume.sql.clear();
       volume.tables = DescribeTables(volume.name, access->Url(address, volume.name),
                                      overview->at("volumes").at(volume.name), picture.jobs);
+      volume.tables->listen = listen;
       std::ranges::copy(volume.tables->problems, std::back_inserter(problems));
     }
   }

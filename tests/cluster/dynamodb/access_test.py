@@ -54,6 +54,7 @@ class Access(TablesTest):
         self.hexad("dynamodb", "shop", "--listen", ADDRESS, "--no-keys")
         self.hexad("dynamodb", "shop", "--allow-host", "none")
         self.assertEqual(self.from_container(ADDRESS), "['orders']\n")
+        self.assertIn(f"listens at {ADDRESS}", self.hexad("status"))
 
         self.hexad("down")
         with socket.socket() as other_program:
@@ -74,6 +75,7 @@ class Access(TablesTest):
         self.assertEqual(self.status()["dynamodb_problems"], [])
         run("ip", "address", "delete", "10.97.0.1/24", "dev", "outer")
         self.assertIn(ADDRESS, self.status()["dynamodb_problems"][0]["what"])
+        self.assertNotIn("listens at", self.hexad("status"))
         run("ip", "address", "add", "10.97.0.1/24", "dev", "outer")
         self.hexad("dynamodb", "shop", "--listen", "none", "--no-keys")
         self.assertIn("Could not connect", self.from_container())
