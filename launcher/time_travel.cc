@@ -21,6 +21,7 @@
 namespace hexad::launcher {
 namespace {
 
+constexpr process::Millis kOpen{20'000};
 constexpr process::Millis kClose{15'000};
 
 bool IsServerPaused(const Launcher& launcher, const std::string& volume,
@@ -125,7 +126,9 @@ absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
 }
 
 absl::Status RememberClone(Launcher& launcher, const std::string& clone) {
-  return Remember(launcher, clone, true);
+  RETURN_IF_ERROR(Remember(launcher, clone, true));
+  if (launcher.WriterState() != ProcessState::kUp) return absl::OkStatus();
+  return launcher.client().OpenVolume(clone, kOpen);
 }
 
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {

@@ -27,7 +27,7 @@ absl::Status SetSizeLimit(Launcher& launcher, const std::string& volume, uint64_
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
                                                  const v1::CloneVolumeRequest& request);
 
-// The compute will open it at each start.
+// Lets the compute open it, now and at each start.
 absl::Status RememberClone(Launcher& launcher, const std::string& clone);
 // Closes a clone that the compute process has open, and lets the folder forget it.
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone);

@@ -197,8 +197,10 @@ void ShowClone(const Session& session, launcher::Launcher& launcher, const Clone
 absl::Status UpdateStartList(launcher::Launcher& launcher, const launcher::BranchRequest& request) {
   const std::string& clone = request.clone.name();
   if (std::ranges::count(launcher.record().clones, clone) == 0) {
-    const bool stops_expiring = request.expire_ms == 0 && launcher::HoldsTables(launcher, clone);
-    return stops_expiring ? launcher::RememberClone(launcher, clone) : absl::OkStatus();
+    if (request.expire_ms != 0) return absl::OkStatus();
+    // --expire never. Without a server, that was accepted only because the parent holds tables.
+    const absl::Status server = FindServerSpec(launcher, request.clone.volume()).status();
+    return absl::IsNotFound(server) ? launcher::RememberClone(launcher, clone) : server;
   }
   ASSIGN_OR_RETURN(const auto volume, control::FindVolume(launcher.cluster(), clone));
   return volume.policy.expire_ms == 0 ? absl::OkStatus() : launcher::ForgetClone(launcher, clone);

@@ -46,16 +46,18 @@ std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, doub
 std::string RetainedLog(const control::ClusterStatus& cluster) {
   uint64_t on_each_node = 0;
   uint64_t on_all = 0;
-  uint64_t automatic = 0;
+  // An automatic limit is half of the spare space, which all such volumes share.
+  uint64_t spare = 0;
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    if (volume.has_automatic_log_limit) spare = std::max(spare, 2 * volume.retained_log_limit);
+  }
   const control::VolumePicture* most = nullptr;
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.mode == compute::VolumeMode::kOpening) return "";  // its limit is not known yet
     uint64_t limit = volume.retained_log_limit;
     if (volume.has_automatic_log_limit) {
-      // Each automatic limit is half of the spare space, which all of them share.
-      const uint64_t spare = std::max(2 * limit, automatic);
-      limit = std::min(limit, spare - automatic);
-      automatic += limit;
+      limit = std::min(limit, spare);
+      spare -= limit;
     }
     on_each_node += limit;
     on_all += limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());

@@ -10,6 +10,7 @@
 #include <future>
 #include <memory>
 #include <regex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -121,12 +122,20 @@ TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
 TEST_F(Commands, UpCountsTheSpareSpaceOnlyOnceForAutomaticLogLimits) {
   for (const char* clone : {"a", "b", "c", "d", "e"})
     ASSERT_EQ(Run({"clone", "main", clone}).exit_code, 0);
+  uint64_t largest = 0;
+  Await("limits that follow the disks", [&] {
+    std::set<uint64_t> limits;
+    const auto status = Run({"status", "--json"}).Json();
+    for (const auto& volume : status.at("volumes"))
+      limits.insert(volume.at("log_limit_bytes").get<uint64_t>());
+    largest = *limits.rbegin();
+    return *limits.begin() >= largest / 4 * 3;
+  });
   const std::string out = Run({"up"}).out;
   std::smatch size;
   ASSERT_TRUE(std::regex_search(out, size, std::regex("at most ([0-9.]+) ([GT])i?B per node")));
   const double gib = std::stod(size[1]) * (size[2] == "T" ? 1024 : 1);
-  const uint64_t one = Run({"status", "--json"}).Json()["volumes"][0]["log_limit_bytes"];
-  EXPECT_LT(gib, 3.0 * static_cast<double>(one >> 20) / 1024) << out;
+  EXPECT_LT(gib, 3.0 * static_cast<double>(largest >> 20) / 1024) << out;
 }
 
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {

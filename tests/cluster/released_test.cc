@@ -47,7 +47,7 @@ void ExpectContents(const ScratchFolder& folder, int acknowledged) {
 TEST(Released, AClusterOfFormat2OpensWhole) {
   const ScratchFolder folder;
   EXPECT_THAT(Start(folder, "format-2-5e8ccd4.tar.xz"),
-              testing::Not(testing::HasSubstr("at most 3 GiB per node")))
+              testing::HasSubstr("at most 12 GiB per node"))
       << "its volumes keep the retention that they were made with";
   ExpectContents(folder, 3136);
   const auto nodes = folder.Run({"upgrade", "--json"}).Json().at("nodes");

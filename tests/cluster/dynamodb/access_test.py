@@ -55,6 +55,7 @@ class Access(TablesTest):
         self.hexad("dynamodb", "shop", "--allow-host", "none")
         self.assertEqual(self.from_container(ADDRESS), "['orders']\n")
         self.assertIn(f"listens at {ADDRESS}", self.hexad("status"))
+        self.assertEqual([one["dynamodb"]["listen"] for one in self.status()["volumes"] if one["dynamodb"]], [ADDRESS])
 
         self.hexad("down")
         with socket.socket() as other_program:

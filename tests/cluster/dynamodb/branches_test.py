@@ -58,15 +58,18 @@ class Branches(TablesTest):
         self.use("used")
         self.assertEqual(self.get(p="a"), item(p="a"))
 
-    def test_a_branch_that_no_longer_expires_is_opened_at_each_start(self):
+    def test_a_branch_that_no_longer_expires_stays_open(self):
         self.create("orders")
         expiring = "clone", "shop", "kept", "--expire", "1h"
         self.assertNotIn("pause", self.hexad(*expiring, "--dry-run"))
         self.hexad(*expiring)
         self.hexad("clone", "shop", "kept", "--if-missing", "--expire", "never")
+
+        def writer():
+            return next(volume["writer"] for volume in self.status()["volumes"] if volume["name"] == "kept")
+        self.assertEqual(writer(), "compute")
         self.hexad("restart", "compute")
-        writers = {volume["name"]: volume["writer"] for volume in self.status()["volumes"]}
-        self.assertTrue(writers["kept"], writers)
+        self.assertEqual(writer(), "compute")
 
 
 if __name__ == "__main__":
