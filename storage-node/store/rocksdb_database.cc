@@ -92,10 +92,11 @@ std::shared_ptr<rocksdb::FileSystem> MachineOf(const StoreOptions& options) {
   return options.file_system != nullptr ? options.file_system : rocksdb::FileSystem::Default();
 }
 
-RocksDbDatabase::RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options)
+RocksDbDatabase::RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options,
+                                 ManifestSize synced)
     : directory_(directory),
       files_(std::make_shared<StoreFiles>(MachineOf(options))),
-      wal_(std::make_shared<WalFileSystem>(files_)),
+      wal_(std::make_shared<WalFileSystem>(WithoutTornManifestTail(files_, synced))),
       env_(rocksdb::NewCompositeEnv(wal_)),
       background_errors_(std::make_shared<BackgroundErrors>(*files_)) {}
 
@@ -128,7 +129,8 @@ absl::Status RocksDbDatabase::Recover(const StoreOptions& options, StoreWitness&
 absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::Open(
     const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness,
     std::shared_ptr<PostponedCompactions> postponed) {
-  std::unique_ptr<RocksDbDatabase> database(new RocksDbDatabase(directory, options));
+  std::unique_ptr<RocksDbDatabase> database(
+      new RocksDbDatabase(directory, options, witness.manifest()));
   database->postponed_ = std::move(postponed);
   absl::Status status = database->Recover(options, witness, Access::kReadWrite);
   if (status.ok()) status = NoteOpened(directory.path(), database->db(), witness);
@@ -138,7 +140,8 @@ absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::Open(
 
 absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::OpenToRead(
     const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness) {
-  std::unique_ptr<RocksDbDatabase> database(new RocksDbDatabase(directory, options));
+  std::unique_ptr<RocksDbDatabase> database(
+      new RocksDbDatabase(directory, options, witness.manifest()));
   const absl::Status status = database->Recover(options, witness, Access::kRead);
   if (!status.ok()) return directory.Named(status);
   return database;

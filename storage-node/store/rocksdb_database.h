@@ -87,7 +87,8 @@ class RocksDbDatabase {
   bool HasCompactionBacklog() const;
 
  private:
-  RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options);
+  RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options,
+                  ManifestSize synced);
   enum class Access { kReadWrite, kRead };
   absl::Status Recover(const StoreOptions& options, StoreWitness& witness, Access access);
   void PrepareWal(const StoreOptions& options);

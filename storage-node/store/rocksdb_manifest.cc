@@ -6,11 +6,15 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "quorum/base/check.h"
+#include "storage-node/store/rocksdb_records.h"
 #include "storage-node/store/store_errors.h"
 
 namespace hexad::storage_node {
@@ -20,14 +24,21 @@ namespace fs = std::filesystem;
 
 constexpr char kPrefix[] = "MANIFEST-";
 
+// Empty if the file is no MANIFEST.
+std::optional<uint64_t> NumberOf(const fs::path& file) {
+  const std::string name = file.filename().string();
+  uint64_t number = 0;
+  if (name.starts_with(kPrefix) && absl::SimpleAtoi(name.substr(sizeof kPrefix - 1), &number))
+    return number;
+  return std::nullopt;
+}
+
 // NOT_FOUND if there is no such MANIFEST; others: see FileError.
 absl::StatusOr<ManifestSize> SizeOf(const fs::path& file) {
   const std::string name = file.filename().string();
-  ManifestSize size;
-  if (!name.starts_with(kPrefix) ||
-      !absl::SimpleAtoi(name.substr(sizeof kPrefix - 1), &size.number)) {
-    return absl::NotFoundError(absl::StrCat("'", name, "' is no MANIFEST"));
-  }
+  const std::optional<uint64_t> number = NumberOf(file);
+  if (!number.has_value()) return absl::NotFoundError(absl::StrCat("'", name, "' is no MANIFEST"));
+  ManifestSize size{.number = *number};
   std::error_code error;
   size.bytes = fs::file_size(file, error);
   if (error == std::errc::no_such_file_or_directory) {
@@ -51,7 +62,60 @@ absl::StatusOr<std::string> FirstLineOf(const std::string& path) {
   return text.substr(0, text.find('\n'));
 }
 
+// RocksDB reads a MANIFEST block by block, and stops after a short one.
+class ManifestReader : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  ManifestReader(std::unique_ptr<rocksdb::FSSequentialFile> file, uint64_t synced_bytes)
+      : FSSequentialFileOwnerWrapper(std::move(file)), synced_bytes_(synced_bytes) {}
+
+  rocksdb::IOStatus Read(size_t size, const rocksdb::IOOptions& options, rocksdb::Slice* result,
+                         char* scratch, rocksdb::IODebugContext* debug) override {
+    INVARIANT(size == kRecordBlockBytes);
+    rocksdb::IOStatus status =
+        FSSequentialFileOwnerWrapper::Read(size, options, result, scratch, debug);
+    if (!status.ok()) return status;
+    const size_t end = FirstTornRecord(result->ToStringView());
+    read_bytes_ += end;
+    if (end < result->size() && read_bytes_ < synced_bytes_) {
+      return rocksdb::IOStatus::Corruption(
+          absl::StrCat("the MANIFEST's synced record at byte ", read_bytes_, " has been zeroed"));
+    }
+    *result = rocksdb::Slice(result->data(), end);
+    return status;
+  }
+
+ private:
+  const uint64_t synced_bytes_;
+  uint64_t read_bytes_ = 0;
+};
+
+class ManifestFileSystem : public rocksdb::FileSystemWrapper {
+ public:
+  ManifestFileSystem(const std::shared_ptr<rocksdb::FileSystem>& files, ManifestSize synced)
+      : FileSystemWrapper(files), synced_(synced) {}
+
+  rocksdb::IOStatus NewSequentialFile(const std::string& file, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* result,
+                                      rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus status = FileSystemWrapper::NewSequentialFile(file, options, result, debug);
+    if (const auto number = NumberOf(file); status.ok() && number.has_value()) {
+      *result = std::make_unique<ManifestReader>(std::move(*result),
+                                                 number == synced_.number ? synced_.bytes : 0);
+    }
+    return status;
+  }
+  const char* Name() const override { return "hexad.ManifestFileSystem"; }
+
+ private:
+  const ManifestSize synced_;
+};
+
 }  // namespace
+
+std::shared_ptr<rocksdb::FileSystem> WithoutTornManifestTail(
+    const std::shared_ptr<rocksdb::FileSystem>& files, ManifestSize synced) {
+  return std::make_shared<ManifestFileSystem>(files, synced);
+}
 
 absl::StatusOr<ManifestSize> CurrentManifest(const std::string& directory) {
   const std::string path = directory + "/CURRENT";

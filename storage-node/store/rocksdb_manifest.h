@@ -5,13 +5,18 @@
 // since would be gone without a word, and the sequence number would not show it, because the newest
 // log still reaches the end. So the witness (store_witness.h) also notes how much of the MANIFEST
 // was fsynced, and an opening asks whether that much is still there.
+//
+// After a power cut the file may also have grown by a record whose bytes never reached the disk.
+// Nothing relied on that record yet, but RocksDB would call the whole database corrupt.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "rocksdb/file_system.h"
 #include "rocksdb/listener.h"
 
 namespace hexad::storage_node {
@@ -25,6 +30,11 @@ struct ManifestSize {
 // The MANIFEST that CURRENT names, and the bytes it has. DATA_LOSS if either is missing. Others: see
 // FileError.
 absl::StatusOr<ManifestSize> CurrentManifest(const std::string& directory);
+
+// `files`, in which a MANIFEST ends before its first torn record (rocksdb_records.h). Reading fails
+// instead if that record was `synced`. The file itself stays as it is.
+std::shared_ptr<rocksdb::FileSystem> WithoutTornManifestTail(
+    const std::shared_ptr<rocksdb::FileSystem>& files, ManifestSize synced);
 
 // When the store reopens the database to get a new MANIFEST. RocksDB's own rollover is off: in 7.8
 // it can leave a MANIFEST that lists a deleted WAL, and then the database does not open

@@ -23,7 +23,7 @@
 //   the witness's doing, so it holds exactly after a crash or an orderly stop, and after a power
 //   cut for all but the last seconds before it. RocksDB alone opens such a database as if nothing
 //   were missing: of logs it knows only presence and size of the older ones.
-// - The unsynced tail of a log, torn by a crash: cut off there, silently, as it must be.
+// - The unsynced tail of a log or MANIFEST, torn by a crash: cut off there, silently, as it must be.
 // A directory that answered DATA_LOSS to Open answers it again: only an empty one starts afresh.
 //
 // Failed writes are judged by the errno of the system call (rocksdb_files.h):

@@ -12,8 +12,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
+#include <deque>
 #include <fstream>
+#include <thread>
 
 #include "quorum/base/prng.h"
 #include "tests/contract/directory_watch.h"
@@ -55,7 +58,9 @@ class Machine {
     return done;
   }
   bool TurnOff() { return Run("umount " + mount_point()); }
-  std::string store() const { return mount_point() + "/store"; }
+  std::string store(size_t number = 0) const {
+    return mount_point() + "/store" + std::to_string(number);
+  }
   std::string ballast() const { return mount_point() + "/ballast"; }
 
  private:
@@ -84,16 +89,16 @@ class RealDisk : public testing::Test {
 const char* RealDisk::missing_ = nullptr;
 
 std::vector<std::string> WriterCommand(const Machine& machine, uint64_t seed, uint64_t first,
-                                       const std::string& option) {
-  std::vector<std::string> command = {STORE_WRITER,           machine.store(),
+                                       const std::string& option, size_t store = 0) {
+  std::vector<std::string> command = {STORE_WRITER,           machine.store(store),
                                       std::to_string(seed),   std::to_string(first),
                                       std::to_string(kBytes), std::to_string(2 << 20)};
   if (!option.empty()) command.push_back(option);
   return command;
 }
 
-absl::StatusOr<uint64_t> Reached(const Machine& machine, uint64_t seed) {
-  const auto store = ValueStore::Open(machine.store(), SmallStore());
+absl::StatusOr<uint64_t> Reached(const Machine& machine, uint64_t seed, size_t number = 0) {
+  const auto store = ValueStore::Open(machine.store(number), SmallStore());
   if (!store.ok()) return store.status();
   const auto all = ReadAll(**store, PatternUniverse());
   if (!all.ok()) return all.status();
@@ -153,6 +158,35 @@ TEST_F(RealDisk, APowerCutWhileItOpensLeavesAStoreThatOpens) {
     ASSERT_EQ(now.status(), absl::OkStatus()) << "round " << round;
     ASSERT_GE(*now, synced) << "round " << round;
     reached = *now;
+    ASSERT_TRUE(machine.TurnOff());
+  }
+}
+
+// When another file's fsync commits the journal, ext4 may keep a file's new size without its new bytes.
+TEST_F(RealDisk, APowerCutWhileSixStoresFlushLeavesStoresThatOpen) {
+  constexpr uint64_t kSeed = 26;
+  constexpr size_t kStores = 6;
+  const int cuts = std::getenv("HEXAD_LONG") == nullptr ? 5 : 300;
+  Prng prng(kSeed);
+  for (int round = 0; round < cuts; ++round) {
+    Machine machine(256);
+    ASSERT_TRUE(machine.TurnOn());
+    std::deque<WriterProcess> writers;
+    for (size_t i = 0; i < kStores; ++i)
+      writers.emplace_back(WriterCommand(machine, kSeed, 1, "flushed", i));
+    for (WriterProcess& writer : writers)
+      ASSERT_TRUE(writer.WaitForWrites(1)) << writer.Kill().failure;
+    std::this_thread::sleep_for(std::chrono::microseconds(prng.Below(200'000)));
+    ASSERT_TRUE(machine.CutPower());
+    std::vector<uint64_t> flushed;
+    for (WriterProcess& writer : writers) flushed.push_back(writer.Kill().written);
+    ASSERT_TRUE(machine.TurnOff());
+    ASSERT_TRUE(machine.TurnOn());
+    for (size_t i = 0; i < kStores; ++i) {
+      const auto now = Reached(machine, kSeed, i);
+      ASSERT_EQ(now.status(), absl::OkStatus()) << "round " << round;
+      ASSERT_GE(*now, flushed[i]) << "round " << round;
+    }
     ASSERT_TRUE(machine.TurnOff());
   }
 }

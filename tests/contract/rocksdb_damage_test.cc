@@ -207,17 +207,74 @@ TEST_F(RocksDbDamage, WithAnOldWitnessACutBehindItPassesAndACutBeforeItIsFound) 
 
 // ---- MANIFEST -----------------------------------------------------------------------------------
 
-TEST_F(RocksDbDamage, AnyCutIntoTheManifestIsFound) {
-  Open();
-  for (uint64_t n = 0; n < 5; ++n) {
-    WritePattern(n * 20 + 1, n * 20 + 20);
-    ASSERT_EQ(store_->Flush(), absl::OkStatus());
+class ManifestDamage : public RocksDbDamage {
+ protected:
+  static constexpr size_t kSector = 512;
+  static constexpr uint64_t kWrites = 100;
+
+  void WriteAndFlush() {
+    Open();
+    first_witness_ = ReadWitness();
+    for (uint64_t n = 0; n < kWrites; n += 20) {
+      WritePattern(n + 1, n + 20);
+      ASSERT_EQ(store_->Flush(), absl::OkStatus());
+    }
+    Close();
   }
-  Close();
-  fs::path manifest;
-  for (const auto& file : fs::directory_iterator(path())) {
-    if (file.path().filename().string().starts_with("MANIFEST")) manifest = file.path();
+  fs::path Manifest() const {
+    std::string name;
+    std::ifstream(path() + "/CURRENT") >> name;
+    return fs::path(path()) / name;
   }
+  // Its checksum is wrong, as that of a torn record is.
+  void AppendRecord(uint16_t bytes) const {
+    std::ofstream(Manifest(), std::ios::app | std::ios::binary)
+        << "sums" << static_cast<char>(bytes) << static_cast<char>(bytes >> 8) << '\1'
+        << std::string(bytes, 'x');
+  }
+  void Zero(size_t from, size_t to) const {
+    std::fstream file(Manifest(), std::ios::in | std::ios::out | std::ios::binary);
+    file.seekp(static_cast<int64_t>(from));
+    file << std::string(std::min<size_t>(to, fs::file_size(Manifest())) - from, '\0');
+  }
+
+  std::string first_witness_;
+};
+
+TEST_F(ManifestDamage, AnUnsyncedRecordWithUnwrittenSectorsIsIgnored) {
+  WriteAndFlush();
+  RestoreWitness(first_witness_);  // intact records that it does not know must count
+  for (unsigned unwritten = 1; unwritten < 8; ++unwritten) {  // one bit per sector
+    const size_t synced = fs::file_size(Manifest());
+    const size_t first_sector = synced / kSector * kSector;
+    AppendRecord(static_cast<uint16_t>(first_sector + 2 * kSector + 100 - synced));
+    for (size_t i = 0; i < 3; ++i) {
+      const size_t sector = first_sector + i * kSector;
+      if ((unwritten >> i & 1) != 0) Zero(std::max(synced, sector), sector + kSector);
+    }
+    ASSERT_EQ(ReachedAfterOpening(), kWrites) << unwritten;
+    Close();
+  }
+}
+
+TEST_F(ManifestDamage, DamageThatNoPowerCutExplainsIsFoundWithoutTheWitness) {
+  WriteAndFlush();
+  AppendRecord(1500);
+  EXPECT_TRUE(absl::IsDataLoss(TryOpen()));
+}
+
+TEST_F(ManifestDamage, ZerosInWhatWasSyncedAreFound) {
+  WriteAndFlush();
+  const size_t size = fs::file_size(Manifest());
+  for (size_t at = (size - 1) / kSector * kSector; at > 0; at -= kSector) {
+    Zero(at, size);
+    EXPECT_THAT(TryOpen().ToString(), testing::ContainsRegex("DATA_LOSS.*has been zeroed")) << at;
+  }
+}
+
+TEST_F(ManifestDamage, AnyCutIsFound) {
+  WriteAndFlush();
+  const fs::path manifest = Manifest();
   const auto size = fs::file_size(manifest);
   TemporaryDirectory copies;
   for (int i = 0; i < 30; ++i) {

@@ -1,9 +1,10 @@
 // Writes the pattern (store_pattern.h) into a store and prints one line per write that returned, so
 // that a test can kill it, or cut its power, and then check what it had been promised:
 //
-//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying|bulk|bulk-lying|last=N]
+//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|flushed|lying|bulk|bulk-lying|last=N]
 //
 // synced: every write is. lying: no fsync does anything (the negative control of power cuts).
+// flushed: a flush follows every write, so that the MANIFEST is often being written.
 // bulk: MakeBulkWrite. bulk-lying: the same, and fsyncs of value files do nothing.
 // Larger values go to value files, which are cleaned after every few writes.
 // last=N: write N is the last, then it waits to be ended.
@@ -28,9 +29,9 @@ int main(int argc, char** argv) {
   StoreOptions options;
   options.memory_bytes = std::strtoull(argv[5], nullptr, 10);
   options.reserve_bytes = 0;
-  options.manifest_growth_bytes = 1000;  // so that crashes also hit rollovers
   options.direct_log = HasDirectLog();
   const std::string variant = argc > 6 ? argv[6] : "";
+  if (variant != "flushed") options.manifest_growth_bytes = 1000;  // crashes also hit rollovers
   if (variant.ends_with("lying")) {
     const auto files = std::make_shared<FaultFileSystem>();
     files->Arm(Fault::kSyncLies, variant == "lying" ? "" : ".val");
@@ -57,6 +58,7 @@ int main(int argc, char** argv) {
                                         [](auto, auto) { return true; });
     }
     if (status.ok()) status = (*store)->Write({&write.batch}, write.durability);
+    if (status.ok() && variant == "flushed") status = (*store)->index().Flush();
     if (!status.ok()) {
       std::printf("failed %s\n", status.ToString().c_str());
       std::fflush(stdout);

@@ -2,37 +2,18 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "rocksdb/write_batch.h"
+#include "storage-node/store/rocksdb_records.h"
 
 namespace hexad::storage_node {
 namespace {
 
 constexpr size_t kBatchHeaderBytes = 12;  // sequence:8 count:4, then the operations
-// From RocksDB's db/log_format.h. No record crosses a block boundary.
-constexpr size_t kWalBlockBytes = 32 << 10;
-constexpr size_t kWalHeaderBytes = 7;  // checksum:4 length:2 type:1
-constexpr size_t kWalLengthOffset = 4;
-
-// The offset of the block's first zeroed header, or its size. RocksDB would skip from there to the
-// next block, and would report one to six zeros at the end of a file as a truncated header.
-size_t EndOfRecords(std::string_view block) {
-  size_t at = 0;
-  while (at < block.size() && at + kWalHeaderBytes <= kWalBlockBytes) {
-    const std::string_view header = block.substr(at, kWalHeaderBytes);
-    const bool complete = header.size() == kWalHeaderBytes;
-    const size_t from = complete ? kWalLengthOffset : 0;  // like RocksDB, ignore the checksum
-    if (header.find_first_not_of('\0', from) == std::string_view::npos) return at;
-    if (!complete) break;
-    at += kWalHeaderBytes + LoadLe<uint16_t>(header.data() + kWalLengthOffset);
-  }
-  return block.size();
-}
 
 // RocksDB reads a log block by block, and stops after a short one.
 class ZeroTerminatedLog : public rocksdb::FSSequentialFileOwnerWrapper {
@@ -41,10 +22,11 @@ class ZeroTerminatedLog : public rocksdb::FSSequentialFileOwnerWrapper {
 
   rocksdb::IOStatus Read(size_t size, const rocksdb::IOOptions& options, rocksdb::Slice* result,
                          char* scratch, rocksdb::IODebugContext* debug) override {
-    INVARIANT(size == kWalBlockBytes);
+    INVARIANT(size == kRecordBlockBytes);
     rocksdb::IOStatus status =
         FSSequentialFileOwnerWrapper::Read(size, options, result, scratch, debug);
-    if (status.ok()) *result = rocksdb::Slice(result->data(), EndOfRecords(result->ToStringView()));
+    if (status.ok())
+      *result = rocksdb::Slice(result->data(), FirstZeroedHeader(result->ToStringView()));
     return status;
   }
 };
