@@ -139,6 +139,50 @@ TEST_F(RebuildTest, CopiesOnlyLogFromSealedPeersThatStillHaveIt) {
   EXPECT_EQ(page_requests_, 0);
 }
 
+// The member has asked for a boxcar that only its peers have. A recovery cuts that off before the
+// response arrives.
+class RebuildDuringARecovery : public RebuildTest {
+ protected:
+  void SetUp() override {
+    CreateVolume();
+    log_before_ = member().store.LogPlaces();
+    const quorum::PgPath recovered = path_.Fork(Epoch(2), last_, Lsn(1000), last_);
+    begin_ = {member().To(Epoch(2)), recovered, std::nullopt};
+    down_ = {kMember};
+    Send(NextAppend(0));
+    for (int turns = 0; !AsksForLog(); Turn()) ASSERT_LT(++turns, 100);
+    const AskFill ask = std::get<AskFill>(effects_.front());
+    effects_.pop_front();
+    response_ = {ask.question, AnswerOf(ask)};
+    ASSERT_EQ(std::get<quorum::FillPart>(response_.answer.value()).boxcars.size(), 1u);
+    Begin(recovered);
+  }
+  bool AsksForLog() const {
+    const auto* ask = effects_.empty() ? nullptr : std::get_if<AskFill>(&effects_.front());
+    return ask != nullptr && std::holds_alternative<quorum::AskLog>(ask->ask.what);
+  }
+  void ExpectResponseIsDropped() {
+    Give(response_);
+    while (!effects_.empty()) Turn();
+    EXPECT_EQ(member().store.LogPlaces(), log_before_);
+    EXPECT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  }
+
+  std::vector<LogPlace> log_before_;
+  quorum::Begin begin_;
+  FillAnswered response_;
+};
+
+TEST_F(RebuildDuringARecovery, StoresNoLogThatWasCutOff) {
+  ASSERT_EQ(Reason(member().Ask(begin_)), std::nullopt);
+  ExpectResponseIsDropped();
+}
+
+TEST_F(RebuildDuringARecovery, StoresNoLogWhileTheNewHistoryIsBeingWritten) {
+  Give(RequestReceived{kConn, begin_});
+  ExpectResponseIsDropped();
+}
+
 // The member lacks only log. A single part of it takes the hot log past twice its limit.
 class RebuildWithASmallHotLog : public RebuildTest {
  protected:
