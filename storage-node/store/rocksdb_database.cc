@@ -96,7 +96,7 @@ RocksDbDatabase::RocksDbDatabase(const StoreDirectory& directory, const StoreOpt
                                  ManifestSize synced)
     : directory_(directory),
       files_(std::make_shared<StoreFiles>(MachineOf(options))),
-      wal_(std::make_shared<WalFileSystem>(WithoutTornManifestTail(files_, synced))),
+      wal_(std::make_shared<WalFileSystem>(WithCheckedManifest(files_, synced))),
       env_(rocksdb::NewCompositeEnv(wal_)),
       background_errors_(std::make_shared<BackgroundErrors>(*files_)) {}
 

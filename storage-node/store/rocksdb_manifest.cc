@@ -8,12 +8,14 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "quorum/base/log_codes.h"
 #include "storage-node/store/rocksdb_records.h"
 #include "storage-node/store/store_errors.h"
 
@@ -74,13 +76,16 @@ class ManifestReader : public rocksdb::FSSequentialFileOwnerWrapper {
     rocksdb::IOStatus status =
         FSSequentialFileOwnerWrapper::Read(size, options, result, scratch, debug);
     if (!status.ok()) return status;
-    const size_t end = FirstTornRecord(result->ToStringView());
-    read_bytes_ += end;
-    if (end < result->size() && read_bytes_ < synced_bytes_) {
-      return rocksdb::IOStatus::Corruption(
-          absl::StrCat("the MANIFEST's synced record at byte ", read_bytes_, " has been zeroed"));
+    const std::string_view block = result->ToStringView();
+    const size_t damage = FirstDamagedRecord(block);
+    const uint64_t damage_in_file = read_bytes_ + damage;
+    read_bytes_ += block.size();
+    if (damage == block.size()) return status;
+    if (damage_in_file < synced_bytes_) {
+      return rocksdb::IOStatus::Corruption(absl::StrCat(
+          "the MANIFEST has a bad record at byte ", damage_in_file, " ", kLostSyncedWritesCode));
     }
-    *result = rocksdb::Slice(result->data(), end);
+    if (HasUnwrittenSector(block, damage)) *result = rocksdb::Slice(block.data(), damage);
     return status;
   }
 
@@ -112,7 +117,7 @@ class ManifestFileSystem : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-std::shared_ptr<rocksdb::FileSystem> WithoutTornManifestTail(
+std::shared_ptr<rocksdb::FileSystem> WithCheckedManifest(
     const std::shared_ptr<rocksdb::FileSystem>& files, ManifestSize synced) {
   return std::make_shared<ManifestFileSystem>(files, synced);
 }

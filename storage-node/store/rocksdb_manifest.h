@@ -31,9 +31,9 @@ struct ManifestSize {
 // FileError.
 absl::StatusOr<ManifestSize> CurrentManifest(const std::string& directory);
 
-// `files`, in which a MANIFEST ends before its first torn record (rocksdb_records.h). Reading fails
-// instead if that record was `synced`. The file itself stays as it is.
-std::shared_ptr<rocksdb::FileSystem> WithoutTornManifestTail(
+// `files`, but reading a MANIFEST fails at a damaged record that was `synced`: RocksDB would take
+// one with a wrong length for the end. Reading ends before a later record that a power cut tore.
+std::shared_ptr<rocksdb::FileSystem> WithCheckedManifest(
     const std::shared_ptr<rocksdb::FileSystem>& files, ManifestSize synced);
 
 // When the store reopens the database to get a new MANIFEST. RocksDB's own rollover is off: in 7.8

@@ -1,5 +1,5 @@
-// Finds what a power cut has torn in the record format of RocksDB's WAL and MANIFEST
-// (db/log_format.h). Such a file is a series of blocks, and no record crosses a block boundary.
+// Finds damage in the record format of RocksDB's WAL and MANIFEST (db/log_format.h). Such a file is
+// a series of blocks, and no physical record crosses a block boundary.
 #pragma once
 
 #include <cstddef>
@@ -13,8 +13,10 @@ inline constexpr size_t kRecordBlockBytes = 32 << 10;
 // next block, and would report one to six zeros at the end of a file as a truncated header.
 size_t FirstZeroedHeader(std::string_view block);
 
-// The offset of the block's first damaged record if a sector of it was never written, and so reads
-// as zeros. Otherwise the block's size.
-size_t FirstTornRecord(std::string_view block);
+// The offset of the block's first record that is incomplete or fails its checksum, or its size.
+size_t FirstDamagedRecord(std::string_view block);
+
+// Whether a sector of the record at this offset reads as zeros, as one does that was never written.
+bool HasUnwrittenSector(std::string_view block, size_t at);
 
 }  // namespace hexad::storage_node

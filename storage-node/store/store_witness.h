@@ -10,10 +10,11 @@
 // back within some 30 seconds. It is written only after the log's fsync returned, so it never
 // promises too much, and after a crash of the process it is exact. After a power cut it may be some
 // seconds old:
-//   found       every loss of synced data after a crash of the process; after a power cut, every
-//               loss that reaches back before the last write-back of the witness
+//   found       every loss of synced data after a crash of the process; after a power cut, damage to
+//               what was synced before the last write-back of the witness
 //   not found   after a power cut, damage to what was synced in the last seconds before it (only a
-//               write that waits for a second fsync could tell that from an honest torn tail)
+//               write that waits for a second fsync could tell that from an honest torn tail);
+//               likewise in the MANIFEST of an opening that a crash interrupted
 //
 // The file also is the directory's identity (a directory without it is not ours and is left alone),
 // its lock, and where a store whose disk failed an fsync says so: what such a disk holds is not known

@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "quorum/base/bytes.h"
 #include "quorum/base/prng.h"
 #include "rocksdb/db.h"
 #include "storage-node/store/rocksdb_tuning.h"
@@ -16,6 +17,7 @@ namespace hexad::storage_node {
 namespace {
 
 namespace fs = std::filesystem;
+using testing::ContainsRegex;
 using testing::HasSubstr;
 
 constexpr uint64_t kSeed = 5;
@@ -210,13 +212,14 @@ TEST_F(RocksDbDamage, WithAnOldWitnessACutBehindItPassesAndACutBeforeItIsFound) 
 class ManifestDamage : public RocksDbDamage {
  protected:
   static constexpr size_t kSector = 512;
-  static constexpr uint64_t kWrites = 100;
+  static constexpr size_t kBlock = 32 << 10;
 
-  void WriteAndFlush() {
+  void GrowManifestTo(size_t bytes) {
     Open();
     first_witness_ = ReadWitness();
-    for (uint64_t n = 0; n < kWrites; n += 20) {
-      WritePattern(n + 1, n + 20);
+    while (fs::file_size(Manifest()) < bytes) {
+      ++written_;
+      WritePattern(written_, written_);
       ASSERT_EQ(store_->Flush(), absl::OkStatus());
     }
     Close();
@@ -239,12 +242,13 @@ class ManifestDamage : public RocksDbDamage {
   }
 
   std::string first_witness_;
+  uint64_t written_ = 0;
 };
 
 TEST_F(ManifestDamage, AnUnsyncedRecordWithUnwrittenSectorsIsIgnored) {
-  WriteAndFlush();
-  RestoreWitness(first_witness_);  // intact records that it does not know must count
   for (unsigned unwritten = 1; unwritten < 8; ++unwritten) {  // one bit per sector
+    GrowManifestTo(unwritten == 4 ? kBlock + 1000 : 4000);
+    RestoreWitness(first_witness_);  // intact records that it does not know must count
     const size_t synced = fs::file_size(Manifest());
     const size_t first_sector = synced / kSector * kSector;
     AppendRecord(static_cast<uint16_t>(first_sector + 2 * kSector + 100 - synced));
@@ -252,28 +256,42 @@ TEST_F(ManifestDamage, AnUnsyncedRecordWithUnwrittenSectorsIsIgnored) {
       const size_t sector = first_sector + i * kSector;
       if ((unwritten >> i & 1) != 0) Zero(std::max(synced, sector), sector + kSector);
     }
-    ASSERT_EQ(ReachedAfterOpening(), kWrites) << unwritten;
+    ASSERT_EQ(ReachedAfterOpening(), written_) << unwritten;
     Close();
   }
 }
 
 TEST_F(ManifestDamage, DamageThatNoPowerCutExplainsIsFoundWithoutTheWitness) {
-  WriteAndFlush();
+  GrowManifestTo(4000);
   AppendRecord(1500);
   EXPECT_TRUE(absl::IsDataLoss(TryOpen()));
 }
 
 TEST_F(ManifestDamage, ZerosInWhatWasSyncedAreFound) {
-  WriteAndFlush();
+  GrowManifestTo(kBlock + 2000);
   const size_t size = fs::file_size(Manifest());
-  for (size_t at = (size - 1) / kSector * kSector; at > 0; at -= kSector) {
+  for (size_t at = (size - 1) / kSector * kSector - kSector; at > 0; at -= kSector) {
     Zero(at, size);
-    EXPECT_THAT(TryOpen().ToString(), testing::ContainsRegex("DATA_LOSS.*has been zeroed")) << at;
+    EXPECT_THAT(TryOpen().ToString(), ContainsRegex("DATA_LOSS.*LOST_SYNCED_WRITES")) << at;
   }
 }
 
+// RocksDB takes a record that reaches past the end of the file for a torn one.
+TEST_F(ManifestDamage, AWrongLengthInAnyRecordIsFound) {
+  constexpr size_t kHeader = 7;  // checksum:4 length:2 type:1
+  GrowManifestTo(4000);
+  std::ifstream file(Manifest(), std::ios::binary);
+  const std::string bytes{std::istreambuf_iterator<char>(file), {}};
+  for (size_t at = 0; at < bytes.size(); at += kHeader + LoadLe<uint16_t>(&bytes[at + 4])) {
+    FlipBit(Manifest(), static_cast<int64_t>(at + 5));
+    ASSERT_THAT(TryOpen().ToString(), ContainsRegex("DATA_LOSS.*LOST_SYNCED_WRITES")) << at;
+    FlipBit(Manifest(), static_cast<int64_t>(at + 5));
+  }
+  EXPECT_EQ(ReachedAfterOpening(), written_);
+}
+
 TEST_F(ManifestDamage, AnyCutIsFound) {
-  WriteAndFlush();
+  GrowManifestTo(4000);
   const fs::path manifest = Manifest();
   const auto size = fs::file_size(manifest);
   TemporaryDirectory copies;
