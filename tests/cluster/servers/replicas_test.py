@@ -297,8 +297,12 @@ class Postgres(ReplicaCase):
         self.wait_for_restart("db", server)
         self.serve("postgres", "--max-lag", "30s")
         self.assertEqual(self.pids(), [old["pid"]])
+
+        def reads_from_primary():
+            with contextlib.suppress(psycopg2.OperationalError):  # a replica that leaves loses its sessions
+                return not query(self.reader, "select pg_is_in_recovery()")
         with frozen(self.supervisor_pid()):
-            self.wait_for("a silent replica to leave", lambda: not query(self.reader, "select pg_is_in_recovery()"))
+            self.wait_for("a silent replica to leave", reads_from_primary)
             self.wait_for_replica("its status", lambda replica: replica["state"] == "down")
         self.wait_for_result("select count(*) from t", 1)
 
