@@ -12,11 +12,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <deque>
 #include <fstream>
-#include <thread>
 
 #include "quorum/base/prng.h"
 #include "tests/contract/directory_watch.h"
@@ -166,6 +164,7 @@ TEST_F(RealDisk, APowerCutWhileItOpensLeavesAStoreThatOpens) {
 TEST_F(RealDisk, APowerCutWhileSixStoresFlushLeavesStoresThatOpen) {
   constexpr uint64_t kSeed = 26;
   constexpr size_t kStores = 6;
+  constexpr uint32_t kMostChanges = 400;  // enough flushes for the MANIFEST to cross several blocks
   const int cuts = std::getenv("HEXAD_LONG") == nullptr ? 5 : 300;
   Prng prng(kSeed);
   for (int round = 0; round < cuts; ++round) {
@@ -176,7 +175,8 @@ TEST_F(RealDisk, APowerCutWhileSixStoresFlushLeavesStoresThatOpen) {
       writers.emplace_back(WriterCommand(machine, kSeed, 1, "flushed", i));
     for (WriterProcess& writer : writers)
       ASSERT_TRUE(writer.WaitForWrites(1)) << writer.Kill().failure;
-    std::this_thread::sleep_for(std::chrono::microseconds(prng.Below(200'000)));
+    DirectoryWatch watch(machine.store());
+    ASSERT_TRUE(watch.AwaitChanges(1 + static_cast<int>(prng.Below(kMostChanges))));
     ASSERT_TRUE(machine.CutPower());
     std::vector<uint64_t> flushed;
     for (WriterProcess& writer : writers) flushed.push_back(writer.Kill().written);
