@@ -64,12 +64,14 @@ set_tests_properties(cluster.sql_killed_test PROPERTIES TIMEOUT ${many_cycles})
 math(EXPR standby_hour "4500 * ${HEXAD_PATIENCE}")
 set_tests_properties(cluster.standby_test PROPERTIES TIMEOUT ${standby_hour})
 
-# The story that quickstart tells, with psql as it is.
-add_test(NAME cluster.demo_sql
-         COMMAND ${PROJECT_SOURCE_DIR}/cluster-scripts/demo-sql ${CMAKE_CURRENT_BINARY_DIR}/demo-sql.tmp)
-set_tests_properties(cluster.demo_sql PROPERTIES TIMEOUT 300)
-hexad_test_runs(cluster.demo_sql runtime)
-hexad_runs_alone(cluster.demo_sql)
+# The scripts that quickstart runs before the tour, which is demo_test.
+foreach(demo sql postgres)
+  add_test(NAME cluster.demo_${demo}
+           COMMAND ${PROJECT_SOURCE_DIR}/cluster-scripts/demo-${demo} ${CMAKE_CURRENT_BINARY_DIR}/demo-${demo}.tmp)
+  set_tests_properties(cluster.demo_${demo} PROPERTIES TIMEOUT 300)
+  hexad_test_runs(cluster.demo_${demo} runtime)
+  hexad_runs_alone(cluster.demo_${demo})
+endforeach()
 
 # HEXAD_ENGINE_KILLS may be high.
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})
@@ -121,7 +123,7 @@ hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test cluster
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
-hexad_run_in(first cluster.mirror.switch_test cluster.dynamodb.api_test)
+hexad_run_in(first cluster.mirror.switch_test cluster.dynamodb.api_test cluster.demo_sql cluster.demo_postgres)
 # CI runs these last, as far as its time allows. Shorter tests cover the same features.
 set(slow_tests
     cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
