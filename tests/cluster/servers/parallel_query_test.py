@@ -75,7 +75,7 @@ class ParallelQuery(SupervisedTest):
                     for statement in statements[first:first + 10]:
                         self.assertEqual(ask(db, ALWAYS, statement), ask(db, OFF, statement), f"{seed}: {statement}")
                     ask(db, "COMMIT")
-            self.assertGreater(self.on_nodes("scanned_pages"), scanned + 1000)
+            self.assertGreater(self.on_nodes("scanned_pages"), scanned + 1000, f"seed {seed}")
             ask(db, f"DROP TABLE {table.name}")
 
     def test_the_flag_explain_and_the_bytes_sent(self):

@@ -54,7 +54,7 @@ class RandomTable:
             dropped, _ = self.any_column()
             del self.columns[dropped]
             yield f"ALTER TABLE {self.name} DROP {dropped}"
-        yield self.insert(400)
+        yield self.insert(1200)  # change() spares ids over 400, so even a narrow table has pages that the nodes scan
 
     def change(self):
         column, kind = self.any_column()
