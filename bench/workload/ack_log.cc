@@ -76,13 +76,31 @@ bool EndsWithAckLine(std::string_view lines) {
   return lines.empty() || ParseAckLine(lines).ok();
 }
 
+// After a power loss, the unsynced end of a file may read as zeros. Returns the size without them,
+// or -1 with errno set. A file that starts with a zero is no ack log, and is not searched.
+off_t SizeWithoutZeros(int fd, off_t size) {
+  std::string chunk(size_t{1} << 16, '\0');
+  if (size <= 0 || pread(fd, chunk.data(), 1, 0) != 1 || chunk[0] == '\0') return size;
+  while (size > 0) {
+    const off_t from = std::max<off_t>(0, size - std::ssize(chunk));
+    const ssize_t got = pread(fd, chunk.data(), static_cast<size_t>(size - from), from);
+    if (got < 0) return -1;
+    const size_t last =
+        std::string_view(chunk.data(), static_cast<size_t>(got)).find_last_not_of('\0');
+    if (last != std::string_view::npos) return from + static_cast<off_t>(last) + 1;
+    size = from;
+  }
+  return size;
+}
+
 // A writer that was killed in the middle of a line leaves half of one: what follows must not be
 // glued to it. (That line's MTR was acknowledged, and nobody will ask for it.)
 absl::Status CutTornLine(int fd, const std::string& file) {
   constexpr off_t kLongestLine = 256;
   char tail[kLongestLine];
-  const off_t end = lseek(fd, 0, SEEK_END);
-  if (end < 0 && errno == ESPIPE) return absl::OkStatus();
+  const off_t size = lseek(fd, 0, SEEK_END);
+  if (size < 0 && errno == ESPIPE) return absl::OkStatus();
+  const off_t end = SizeWithoutZeros(fd, size);
   const off_t from = std::max<off_t>(0, end - kLongestLine);
   const ssize_t got = end < 0 ? -1 : pread(fd, tail, static_cast<size_t>(end - from), from);
   if (got < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot read the ack log ", file));
@@ -94,7 +112,7 @@ absl::Status CutTornLine(int fd, const std::string& file) {
         absl::StrCat(file, " exists and is not an ack log; name a new file"));
   }
   const off_t whole = end - static_cast<off_t>(torn.size());
-  if (whole < end && ftruncate(fd, whole) != 0) {
+  if (whole < size && ftruncate(fd, whole) != 0) {
     return absl::ErrnoToStatus(errno, absl::StrCat("cannot cut the ack log ", file));
   }
   return absl::OkStatus();

@@ -257,6 +257,29 @@ TEST_F(AckLogFile, ALineWithARunMayBeTornAtAnyByte) {
   }
 }
 
+TEST_F(AckLogFile, ZerosFromAPowerLossAreCutOff) {
+  const std::string line = "7 1 ab:cd:0-40.1.00000000000000aa\n";
+  for (const size_t zeros : {1u, 300u, 1u << 16, 1u << 20}) {
+    for (const char* torn : {"", "8 2 ab"}) {
+      std::ofstream(file) << line << torn << std::string(zeros, '\0');
+      AckCheck acks;
+      ASSERT_TRUE(acks.LoadAckLog(file).ok()) << zeros;
+      EXPECT_EQ(acks.Finish().acked, 1u) << zeros;
+      ASSERT_TRUE(AckLogWriter::Open(file).ok()) << zeros;
+      EXPECT_EQ(Content(), line);
+    }
+  }
+}
+
+TEST_F(AckLogFile, AnotherFileKeepsItsZeros) {
+  for (const char* start : {"", "my notes\n"}) {
+    const std::string content = start + std::string(1000, '\0');
+    std::ofstream(file) << content;
+    EXPECT_TRUE(absl::IsInvalidArgument(AckLogWriter::Open(file).status())) << start;
+    EXPECT_EQ(Content(), content);
+  }
+}
+
 TEST_F(AckLogFile, AFolderCannotBeRead) {
   EXPECT_TRUE(absl::IsNotFound(AckCheck().LoadAckLog(testing::TempDir())));
 }
