@@ -13,7 +13,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "process/messages/explain.h"
+#include "process/status_macros.h"
 #include "process/unique_fd.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -55,6 +57,12 @@ bool Claim(int block, const std::string& folder) {
 
 std::string ExtraBlocksFile(const std::string& folder) { return folder + "/port-blocks"; }
 
+absl::Status SaveExtraBlocks(const std::string& folder, const std::vector<int>& blocks) {
+  std::string text;
+  for (const int block : blocks) absl::StrAppend(&text, block, "\n");
+  return process::WriteFileAtomically(ExtraBlocksFile(folder), text);
+}
+
 absl::Status NoFreeBlock() {
   return process::Failed(absl::StatusCode::kResourceExhausted,
                          {"no free block of ports on 127.0.0.1",
@@ -94,25 +102,25 @@ std::vector<int> ExtraPortBlocks(const std::string& folder) {
 
 absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder) {
   const process::UniqueFd lock = LockClaims();
-  const std::vector<int> own = ExtraPortBlocks(folder);
+  std::vector<int> own = ExtraPortBlocks(folder);
   for (int block = kLastBlock; block >= kFirstBlock; block -= kPortsPerBlock) {
     if (std::ranges::count(own, block) > 0 || Claimed(block, "") || !WholeBlockFree(block))
       continue;
     if (!Claim(block, folder)) break;
-    std::ofstream out(ExtraBlocksFile(folder), std::ios::app);
-    if (out << block << "\n" << std::flush) return block;
-    return absl::InternalError("cannot write " + ExtraBlocksFile(folder));
+    own.push_back(block);
+    RETURN_IF_ERROR(SaveExtraBlocks(folder, own));
+    return block;
   }
   return NoFreeBlock();
 }
 
-std::vector<int> KeepExtraPortBlocks(const std::string& folder) {
+absl::StatusOr<std::vector<int>> KeepExtraPortBlocks(const std::string& folder) {
+  std::vector<int> kept;
   std::vector<int> lost;
-  std::string kept;
   for (const int block : ExtraPortBlocks(folder)) {
-    KeepPortBlock(block, folder) ? absl::StrAppend(&kept, block, "\n") : lost.push_back(block);
+    (KeepPortBlock(block, folder) ? kept : lost).push_back(block);
   }
-  if (!lost.empty()) std::ofstream(ExtraBlocksFile(folder)) << kept;
+  if (!lost.empty()) RETURN_IF_ERROR(SaveExtraBlocks(folder, kept));
   return lost;
 }
 

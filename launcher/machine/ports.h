@@ -64,7 +64,7 @@ void ReleasePortBlock(int block, const std::string& folder);
 absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder);
 std::vector<int> ExtraPortBlocks(const std::string& folder);
 // Renews their claims. Returns those that belong to another cluster, and removes them from the list.
-std::vector<int> KeepExtraPortBlocks(const std::string& folder);
+absl::StatusOr<std::vector<int>> KeepExtraPortBlocks(const std::string& folder);
 
 using process::PortIsFree;
 using process::WhoListensOn;

@@ -106,7 +106,7 @@ absl::Status AssignServerPorts(const ClusterDir& dir, servers::SavedServer& serv
 
 absl::Status LeaveLostPortBlocks(const LocalCluster& local) {
   const ClusterDir& dir = local.dir();
-  const std::vector<int> lost = KeepExtraPortBlocks(dir.folder());
+  ASSIGN_OR_RETURN(const std::vector<int> lost, KeepExtraPortBlocks(dir.folder()));
   if (lost.empty()) return absl::OkStatus();
   for (const std::string& volume : ServerNames(dir)) {
     auto server = LoadServer(dir, volume);

@@ -9,6 +9,7 @@
 
 #include "control/status/slack.h"
 #include "launcher/cluster_dir.h"
+#include "launcher/machine/ports.h"
 #include "launcher/plan.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
@@ -63,6 +64,16 @@ TEST(PlanClusterTest, AnUpThatAsksForAnotherClusterIsWrongUsage) {
             .nodes = {}, .azs = {}, .topology_file = {}, .volume = "other", .direct_log = {}}}) {
     EXPECT_EQ(process::ExitCodeOf(CheckSameCluster(other, record)), process::ExitCode::kUsage);
   }
+}
+
+TEST(PortBlocks, OneClaimedAfterAPowerLossIsListed) {
+  const Folder folder;
+  fs::create_directory(folder.path());
+  std::ofstream(folder.path() + "/port-blocks") << kFirstBlock << "\n" << std::string(6, '\0');
+  const auto block = ClaimExtraPortBlock(folder.path());
+  ASSERT_TRUE(block.ok()) << block.status();
+  ReleasePortBlock(*block, folder.path());
+  EXPECT_THAT(ExtraPortBlocks(folder.path()), ElementsAre(kFirstBlock, *block));
 }
 
 TEST(Targets, NamesNodesZonesAndProcesses) {
