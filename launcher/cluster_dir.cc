@@ -51,7 +51,8 @@ absl::Status CannotMake(const std::string& folder, const std::string& why) {
 
 // Of a file that WriteFileAtomically was about to make, or is making just now.
 bool IsDraft(const std::string& name) {
-  return name.starts_with("topology.toml.new.") || name.starts_with("cluster.json.new.");
+  return name.starts_with("topology.toml.new.") || name.starts_with("cluster.json.new.") ||
+         name.starts_with("port-blocks.new.") || name.starts_with("faults.jsonl.new.");
 }
 
 bool IsUnusedDisk(const fs::path& directory) {
@@ -354,10 +355,15 @@ absl::Status ClusterDir::Wipe() {
     fs::remove(mounts->path(), kept);
   }
   fs::remove(folder_ + "/mounts", error);
+  std::vector<std::string> parts;
+  for (const auto& entry : fs::directory_iterator(folder_, error)) {
+    if (IsDraft(entry.path().filename())) parts.push_back(entry.path().filename());
+  }
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
-  for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
-                           "faults.jsonl", "recovery", "secrets", "servers", "jobs", "port-blocks",
-                           "users", "topology.toml", "lock", "cluster.json"}) {
+  parts.insert(parts.end(), {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
+                             "faults.jsonl", "recovery", "secrets", "servers", "jobs",
+                             "port-blocks", "users", "topology.toml", "lock", "cluster.json"});
+  for (const std::string& part : parts) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return process::Failed(

@@ -162,6 +162,16 @@ TEST(ClusterDirTest, PortsAreChosenOnceAndNotSharedByTwoClusters) {
   EXPECT_FALSE(fs::exists(one.path()));
 }
 
+TEST(ClusterDirTest, WipeDeletesTheDraftsOfKilledCommands) {
+  const Folder folder;
+  auto dir = ClusterDir::Create(folder.path(), SixNodes(), true);
+  ASSERT_TRUE(dir.ok());
+  for (const char* file : {"cluster.json", "topology.toml", "port-blocks", "faults.jsonl"})
+    std::ofstream(folder.path() + "/" + file + ".new.17") << "half";
+  ASSERT_TRUE(dir->Wipe().ok());
+  EXPECT_FALSE(fs::exists(folder.path()));
+}
+
 TEST(ClusterDirTest, WipeKeepsWhatIsNotOurs) {
   const Folder folder;
   auto dir = ClusterDir::Create(folder.path(), SixNodes(), true);
