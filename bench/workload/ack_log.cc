@@ -77,8 +77,8 @@ bool EndsWithAckLine(std::string_view lines) {
 }
 
 // After a power loss, the unsynced end of a file may read as zeros. Returns the size without them,
-// or -1 with errno set. A file that starts with a zero is no ack log, and is not searched.
-off_t SizeWithoutZeros(int fd, off_t size) {
+// or -1 with errno set. A file that starts with a zero could be anything, and is not searched.
+off_t SizeWithoutTrailingZeros(int fd, off_t size) {
   std::string chunk(size_t{1} << 16, '\0');
   if (size <= 0 || pread(fd, chunk.data(), 1, 0) != 1 || chunk[0] == '\0') return size;
   while (size > 0) {
@@ -100,13 +100,15 @@ absl::Status CutTornLine(int fd, const std::string& file) {
   char tail[kLongestLine];
   const off_t size = lseek(fd, 0, SEEK_END);
   if (size < 0 && errno == ESPIPE) return absl::OkStatus();
-  const off_t end = SizeWithoutZeros(fd, size);
+  const off_t end = SizeWithoutTrailingZeros(fd, size);
   const off_t from = std::max<off_t>(0, end - kLongestLine);
   const ssize_t got = end < 0 ? -1 : pread(fd, tail, static_cast<size_t>(end - from), from);
   if (got < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot read the ack log ", file));
   const std::string_view text(tail, static_cast<size_t>(got));
   const std::string_view torn = text.substr(text.rfind('\n') + 1);
-  if (torn.size() == kLongestLine || !MayBeTornLine(torn) ||
+  // Before zeros, only a whole line shows that the file is an ack log.
+  const bool may_be_binary = end < size && torn.size() == text.size();
+  if (may_be_binary || torn.size() == kLongestLine || !MayBeTornLine(torn) ||
       !EndsWithAckLine(text.substr(0, text.size() - torn.size()))) {
     return absl::InvalidArgumentError(
         absl::StrCat(file, " exists and is not an ack log; name a new file"));

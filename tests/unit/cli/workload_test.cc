@@ -272,7 +272,7 @@ TEST_F(AckLogFile, ZerosFromAPowerLossAreCutOff) {
 }
 
 TEST_F(AckLogFile, AnotherFileKeepsItsZeros) {
-  for (const char* start : {"", "my notes\n"}) {
+  for (const char* start : {"", "7", "my notes\n"}) {
     const std::string content = start + std::string(1000, '\0');
     std::ofstream(file) << content;
     EXPECT_TRUE(absl::IsInvalidArgument(AckLogWriter::Open(file).status())) << start;
