@@ -33,7 +33,7 @@ mkdir out
 chown -R postgres "$work/regress"
 
 "$hexad" --dir "$work/cluster" up >/dev/null
-port_of() { "$hexad" --dir "$work/cluster" postgres --json "$@" | sed -n 's/.*postgresql:[^"]*:\([0-9]*\).*/\1/p'; }
+port_of() { "$hexad" --dir "$work/cluster" postgres --json "$@" | sed -n 's/.*"url": *"[^"]*:\([0-9]*\).*/\1/p'; }
 failed=0
 run_suite() {
   runuser -u postgres -- "$programs/lib/pgxs/src/test/regress/pg_regress" --inputdir=. --outputdir=out \
