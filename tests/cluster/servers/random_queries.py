@@ -47,14 +47,14 @@ class RandomTable:
         """Its rows have several layouts: columns are added with and without a default, and dropped."""
         yield f"CREATE TABLE {self.name} (id int, {', '.join(self.new_column() for _ in range(9))})"
         for _ in range(3):
-            yield self.insert(400)
+            yield self.insert(700)  # change() spares ids over 400, so each layout has pages that the nodes scan
             added = self.new_column()
             default = self.random.choice([value for value in VALUES[added.split(" ", 1)[1]] if "SELECT" not in value])
             yield f"ALTER TABLE {self.name} ADD {added}" + self.random.choice(["", f" DEFAULT {default}"])
             dropped, _ = self.any_column()
             del self.columns[dropped]
             yield f"ALTER TABLE {self.name} DROP {dropped}"
-        yield self.insert(1200)  # change() spares ids over 400, so even a narrow table has pages that the nodes scan
+        yield self.insert(1200)
 
     def change(self):
         column, kind = self.any_column()
