@@ -34,6 +34,7 @@ chown -R postgres "$work/regress"
 
 "$hexad" --dir "$work/cluster" up >/dev/null
 port_of() { "$hexad" --dir "$work/cluster" postgres --json "$@" | sed -n 's/.*"url": *"[^"]*:\([0-9]*\).*/\1/p'; }
+sql() { psql -XAtq -v ON_ERROR_STOP=1 -h 127.0.0.1 -U postgres -p "$@"; }
 failed=0
 run_suite() {
   runuser -u postgres -- "$programs/lib/pgxs/src/test/regress/pg_regress" --inputdir=. --outputdir=out \
@@ -57,21 +58,24 @@ same() {
 }
 
 test_backtrack_and_clone() {
+  local before_drop twin_port
   port=$(port_of postgres)
   run_suite
   check_primary "$port" "$work/before.sql"
   "$hexad" --dir "$work/cluster" clone postgres twin
-  sleep 2
+  before_drop=$(date -u +%FT%T.%6NZ)
   psql -q -h 127.0.0.1 -p "$port" -U postgres -c "drop database regression"
-  "$hexad" --dir "$work/cluster" backtrack postgres --to -1s
+  "$hexad" --dir "$work/cluster" backtrack postgres --to "$before_drop"
   check_primary "$port" "$work/again.sql"
   same "the server that went back" "$work/again.sql"
-  check_primary "$(port_of twin)" "$work/twin.sql"
+  twin_port=$(port_of twin)
+  # The suite leaves a foreign server, which the clone has detached.
+  sql "$twin_port" -c "select pg_read_file('reattach.sql')" | sql "$twin_port"
+  check_primary "$twin_port" "$work/twin.sql"
   same "the clone" "$work/twin.sql"
   passed="the suite passed on a volume, and its data is whole, in a clone too"
 }
 
-sql() { psql -XAtq -v ON_ERROR_STOP=1 -h 127.0.0.1 -U postgres -p "$@"; }
 replica() { # FIELD
   "$hexad" --dir "$work/cluster" status --json |
     python3 -c 'import json, sys; print(*(one[sys.argv[1]] for volume in json.load(sys.stdin)["volumes"] for one in volume["replicas"]))' "$1"
