@@ -23,6 +23,8 @@ bool IsDroppedAtAPeer(const std::vector<Holder>& holders) {
   return std::ranges::any_of(holders, [](const Holder& holder) { return holder.told.dropped; });
 }
 
+bool IsCausedByAncestor(const absl::Status& failure) { return absl::IsFailedPrecondition(failure); }
+
 }  // namespace
 
 void SegmentRebuild::LoadPartial(TimelineId timeline, PartialCopy partial) {
@@ -188,7 +190,7 @@ void SegmentRebuild::StartCopy(FillTurn& turn) {
   if (wanted.dropped && wanted.clones.empty() && InheritedHere(here, id).empty()) return;
   current_ = id;
   copy_.emplace(std::move(wanted), round_->survey,
-                failure == failures_.end() ? 0 : failure->second.attempts);
+                failure == failures_.end() ? 0 : failure->second.own_attempts);
 }
 
 void SegmentRebuild::ReleaseCopy() {
@@ -212,6 +214,7 @@ void SegmentRebuild::RecordResult(TimelineId timeline, const absl::Status& resul
   Failure& failure = failures_[timeline];
   const size_t limit = absl::IsDataLoss(result) ? kDelayDoublingsAfterDataLoss : kDelayDoublings;
   failure.retry_at = now + kFirstRebuildDelay * (int64_t{1} << std::min(failure.attempts++, limit));
+  if (!IsCausedByAncestor(result)) ++failure.own_attempts;
   failure.why = result;
 }
 
@@ -232,7 +235,7 @@ void SegmentRebuild::Report(Instant now, quorum::SegmentReport& report) const {
   for (const auto& [id, failure] : failures_) {
     if (now > failure.retry_at + kFailureLifetime) continue;
     blame(id, failure.why.message());
-    if (!absl::IsFailedPrecondition(failure.why)) return;  // otherwise an ancestor has the cause
+    if (!IsCausedByAncestor(failure.why)) return;
   }
 }
 

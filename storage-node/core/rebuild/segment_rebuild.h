@@ -58,6 +58,7 @@ class SegmentRebuild {
   };
   struct Failure {
     size_t attempts = 0;
+    size_t own_attempts = 0;  // selects the source; a missing ancestor must not skip one
     Instant retry_at;
     absl::Status why;
   };
