@@ -76,6 +76,25 @@ TEST(PortBlocks, OneClaimedAfterAPowerLossIsListed) {
   EXPECT_THAT(ExtraPortBlocks(folder.path()), ElementsAre(kFirstBlock, *block));
 }
 
+TEST(PortBlocks, ACopyThatCannotDropItsOriginalsBlockReportsIt) {
+  const Folder original;
+  const Folder copy;
+  fs::create_directory(original.path());
+  std::ofstream(original.path() + "/lock") << "";
+  const auto block = ClaimExtraPortBlock(original.path());
+  ASSERT_TRUE(block.ok()) << block.status();
+  fs::copy(original.path(), copy.path());
+  const std::string draft = copy.path() + "/port-blocks.new." + std::to_string(getpid());
+  fs::create_directory(draft);  // fails the write, even for root
+  EXPECT_THAT(std::string(KeepExtraPortBlocks(copy.path()).status().message()),
+              HasSubstr("cannot write " + copy.path() + "/port-blocks"));
+
+  fs::remove(draft);
+  EXPECT_THAT(*KeepExtraPortBlocks(copy.path()), ElementsAre(*block));
+  EXPECT_THAT(ExtraPortBlocks(copy.path()), ElementsAre());
+  ReleasePortBlock(*block, original.path());
+}
+
 TEST(Targets, NamesNodesZonesAndProcesses) {
   const ClusterRecord record = SixNodes();
   EXPECT_THAT(*ResolveTarget(record, "n3"), ElementsAre("n3"));
