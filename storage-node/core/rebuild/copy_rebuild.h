@@ -31,6 +31,7 @@ class CopyRebuild final : public FillStep {
   CopyRebuild(const CopyRebuild&) = delete;  // its steps point to its members
   CopyRebuild& operator=(const CopyRebuild&) = delete;
 
+  // FAILED_PRECONDITION: an ancestor is incomplete here, and no source was tried.
   absl::StatusOr<bool> Advance(FillSite& site) override;
   const WantedTimeline& wanted() const { return wanted_; }
   quorum::FillProgress Progress() const;

@@ -36,6 +36,7 @@ void SegmentRebuild::Request(const std::vector<TimelineId>& timelines, Instant n
   std::erase_if(failures_, [&](const auto& entry) {
     return !is_running() && now > entry.second.retry_at + kFailureLifetime;
   });
+  if (failures_.empty()) source_changes_.clear();
   for (const TimelineId id : timelines) {
     const auto failure = failures_.find(id);
     if (failure == failures_.end() || now >= failure->second.retry_at) requested_.insert(id);
@@ -57,6 +58,7 @@ void SegmentRebuild::RequestLagging(Instant now, SegmentOutlet& out) {
 
 void SegmentRebuild::Drop(TimelineId timeline, SegmentOutlet& out) {
   failures_.erase(timeline);
+  source_changes_.erase(timeline);
   if (timeline == current_) {
     if (copy_.has_value() && copy_->wanted().dropped) return;  // it is copied for its clones
     copy_.reset();
@@ -189,8 +191,7 @@ void SegmentRebuild::StartCopy(FillTurn& turn) {
   wanted.clones = std::move(round_->clones[id]);
   if (wanted.dropped && wanted.clones.empty() && InheritedHere(here, id).empty()) return;
   current_ = id;
-  copy_.emplace(std::move(wanted), round_->survey,
-                failure == failures_.end() ? 0 : failure->second.own_attempts);
+  copy_.emplace(std::move(wanted), round_->survey, source_changes_[id]);
 }
 
 void SegmentRebuild::ReleaseCopy() {
@@ -214,8 +215,12 @@ void SegmentRebuild::RecordResult(TimelineId timeline, const absl::Status& resul
   Failure& failure = failures_[timeline];
   const size_t limit = absl::IsDataLoss(result) ? kDelayDoublingsAfterDataLoss : kDelayDoublings;
   failure.retry_at = now + kFirstRebuildDelay * (int64_t{1} << std::min(failure.attempts++, limit));
-  if (!IsCausedByAncestor(result)) ++failure.own_attempts;
   failure.why = result;
+  if (IsCausedByAncestor(result)) {
+    SOMETIMES(rebuild_waits_for_an_ancestor);
+  } else {
+    ++source_changes_[timeline];
+  }
 }
 
 void SegmentRebuild::Report(Instant now, quorum::SegmentReport& report) const {

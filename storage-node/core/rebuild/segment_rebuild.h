@@ -58,7 +58,6 @@ class SegmentRebuild {
   };
   struct Failure {
     size_t attempts = 0;
-    size_t own_attempts = 0;  // selects the source; a missing ancestor must not skip one
     Instant retry_at;
     absl::Status why;
   };
@@ -76,6 +75,9 @@ class SegmentRebuild {
   std::set<TimelineId> requested_;
   std::set<TimelineId> garbage_;  // partial copies that are still to be erased
   std::map<TimelineId, Failure> failures_;
+  // Selects a timeline's source. Each attempt at a clone may copy its ancestors again, so this
+  // outlives their success, until no timeline fails.
+  std::map<TimelineId, size_t> source_changes_;
   int erasures_ = 0;  // being written
   Instant erase_at_;
   Instant wake_at_ = Instant::Never();

@@ -90,7 +90,7 @@ TEST(PortBlocks, ACopyThatCannotDropItsOriginalsBlockReportsIt) {
               HasSubstr("cannot write " + copy.path() + "/port-blocks"));
 
   fs::remove(draft);
-  EXPECT_THAT(*KeepExtraPortBlocks(copy.path()), ElementsAre(*block));
+  EXPECT_THAT(KeepExtraPortBlocks(copy.path()).value_or(std::vector<int>()), ElementsAre(*block));
   EXPECT_THAT(ExtraPortBlocks(copy.path()), ElementsAre());
   ReleasePortBlock(*block, original.path());
 }

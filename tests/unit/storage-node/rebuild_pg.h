@@ -35,7 +35,7 @@ class RebuildPg : public testing::Test {
   NodeUnderTest& member() { return node(kMember); }
   PgId pg() { return member().pg; }
   quorum::Envelope To(TimelineId timeline = kParent) {
-    return {timeline, pg(), timeline == kParent ? path_.path.epoch() : EpochId::Root(),
+    return {timeline, pg(), timeline == kParent ? path_.path.epoch() : clone_epoch_,
             MembershipEpoch(1)};
   }
 
@@ -114,7 +114,7 @@ class RebuildPg : public testing::Test {
   }
   std::optional<quorum::FillAnswer> AnswerOf(const AskFill& ask) {
     const int peer = ask.peer.value().back() - '1';
-    if (down_.contains(peer)) return std::nullopt;
+    if (down_.contains(peer) || times_out_(peer, ask.ask)) return std::nullopt;
     if (std::holds_alternative<quorum::AskVersions>(ask.ask.what)) ++page_requests_;
     const NodeEffect effect = node(peer).Do(FillAsked{CallId(3), ask.ask}).back();
     if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
@@ -211,6 +211,7 @@ class RebuildPg : public testing::Test {
   }
 
   quorum::PgPath path_;
+  EpochId clone_epoch_ = EpochId::Root();
   Lsn last_;
   Lsn floor_;
   std::set<int> down_;
@@ -218,6 +219,9 @@ class RebuildPg : public testing::Test {
   std::deque<NodeEffect> effects_;
   size_t boxcars_per_part_ = SIZE_MAX;
   std::set<int> has_damaged_log_;
+  std::function<bool(int, const quorum::FillAsk&)> times_out_ = [](int, const auto&) {
+    return false;
+  };
   int page_requests_ = 0;
   int writes_ = 0;
 

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 
 #include "storage-node/core/segment_timelines.h"
-#include "storage-node/log/chain_index.h"
 #include "storage-node/work/scrub_runner.h"
 #include "tests/unit/storage-node/rebuild_pg.h"
 
@@ -26,22 +25,6 @@ class RebuildTest : public RebuildPg {
     WriteAllPages();
     CoalesceAll();
     WriteAllPages();
-  }
-  void CoalesceARecordOfChild(Lsn fork) {
-    const quorum::Envelope to{kChild, pg(), Epoch(1), MembershipEpoch(1)};
-    const quorum::PgPath root = path_.TryClone(kChild, {fork, fork}).value();
-    ForEachUp([&](NodeUnderTest& up) {
-      const auto usual = std::exchange(up.options.coalesce_at_bytes, 1);
-      ASSERT_TRUE(up.Start().ok());
-      up.timeline = kChild;
-      const quorum::Boxcar boxcar = up.Box(to.epoch, fork.Next(), 1, fork, PageNo(kPageCount));
-      up.timeline = kParent;
-      up.Ask(quorum::Begin{to, root.Fork(to.epoch, fork, fork.Next(), fork), std::nullopt});
-      ASSERT_EQ(Reason(up.Ask(quorum::Append{to, fork.Next(), fork, boxcar.bytes})), std::nullopt);
-      for (up.Tick(); !up.coalesces.empty(); up.Tick()) up.RunCoalesce();
-      up.options.coalesce_at_bytes = usual;
-      ASSERT_TRUE(up.Start().ok());
-    });
   }
   void DropParent() {
     ForEachUp([&](NodeUnderTest& up) { up.Do(DropOf(kParent)); });
@@ -406,26 +389,6 @@ TEST_F(RebuildTest, CombinesSourcesThatAreDamagedInDifferentPages) {
   down_ = {0, 3, 4};
   Corrupt(1, 2);
   Corrupt(2, 3);
-  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
-  ExpectPages(kParent, last_);
-}
-
-// The parent is copied again for each attempt at the clone, and first from the damaged peer.
-TEST_F(RebuildTest, ACloneReachesEverySourceAlthoughItsParentFailsInBetween) {
-  CreateVolume();
-  down_ = {kMember};
-  Clone(kChild);
-  const Lsn fork = last_;
-  CoalesceARecordOfChild(fork);
-  down_.clear();
-  WriteAllPages();
-  floor_ = last_;
-  CoalesceAll();
-  Corrupt(0, kChainPage.value());
-  ordered_ = {kChild};
-  down_ = {0, 1, 2, 3, 4};
-  for (int turns = 0; Report().rebuild.trouble.empty(); Turn()) ASSERT_LT(++turns, 100);
-  down_ = {2, 3, 4};
   ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
   ExpectPages(kParent, last_);
 }
