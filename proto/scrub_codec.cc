@@ -27,6 +27,7 @@ void ToWire(const quorum::StoredVersion& version, v1::StoredVersion* out) {
   out->set_lsn(version.lsn.value());
   out->set_is_image(version.is_image);
   out->set_is_record(version.is_record);
+  out->set_checksum(version.checksum);
   out->set_bytes(version.bytes.view().data(), version.bytes.size());
 }
 
@@ -40,7 +41,7 @@ absl::StatusOr<quorum::PageDigest> FromWire(const v1::PageDigest& wire) {
 
 quorum::StoredVersion TakeVersion(v1::StoredVersion& wire) {
   return {Lsn(wire.lsn()), wire.is_image(), BytesRef::Own(std::move(*wire.mutable_bytes())),
-          wire.is_record()};
+          wire.is_record(), wire.checksum()};
 }
 
 void ToWire(const std::vector<quorum::ForkPoint>& forks, WireForks* out) {

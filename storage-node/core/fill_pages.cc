@@ -211,10 +211,10 @@ absl::Status CheckVersionsPart(const quorum::AskVersions& ask, const quorum::Fil
     }
     page = number.value();
     up_to = version.lsn.Prev();
-    if (IsIndex(page) && version.is_image) continue;  // whoever reads an entry checks it
-    if (auto status = CheckVersion(version, number, page_size); !status.ok()) {
-      return status;
-    }
+    const bool is_entry = IsIndex(page) && version.is_image;  // its reader checks its structure
+    absl::Status status =
+        is_entry ? CheckTransfer(version, number) : CheckVersion(version, number, page_size);
+    if (!status.ok()) return status;
   }
   return absl::OkStatus();
 }

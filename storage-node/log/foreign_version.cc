@@ -1,8 +1,11 @@
 #include "storage-node/log/foreign_version.h"
 
+#include <string>
 #include <string_view>
 #include <utility>
 
+#include "quorum/base/bytes.h"
+#include "quorum/base/checksum.h"
 #include "quorum/log/boxcar.h"
 #include "storage-node/log/page_hole.h"
 
@@ -30,9 +33,24 @@ absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t pa
   return absl::OkStatus();
 }
 
+uint64_t ChecksumOf(const quorum::StoredVersion& version, PageNo page) {
+  std::string place;
+  AppendLe(place, page.value());
+  AppendLe(place, version.lsn.value());
+  AppendLe(place, static_cast<uint8_t>(KindOf(version)));
+  return ChecksumAt(place, version.bytes.view()) | 1;
+}
+
 }  // namespace
 
+absl::Status CheckTransfer(const quorum::StoredVersion& version, PageNo page) {
+  if (version.checksum == 0 || version.checksum == ChecksumOf(version, page))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("a version was corrupted in transit");
+}
+
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size) {
+  if (auto status = CheckTransfer(version, page); !status.ok()) return status;
   if (KindOf(version) == VersionKind::kImage) {
     if (version.bytes.empty() || version.bytes.size() == page_size) return absl::OkStatus();
     if (HoleIn(VersionKind::kImage, version.bytes.view())) return absl::OkStatus();
@@ -42,9 +60,11 @@ absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uin
   return CheckRun(version, page, page_size);
 }
 
-quorum::StoredVersion ForPeer(PageVersion version) {
-  return {version.lsn, IsImage(version.kind), std::move(version.bytes),
-          version.kind == VersionKind::kRecordImage};
+quorum::StoredVersion ForPeer(PageVersion version, PageNo page) {
+  quorum::StoredVersion sent{version.lsn, IsImage(version.kind), std::move(version.bytes),
+                             version.kind == VersionKind::kRecordImage};
+  sent.checksum = ChecksumOf(sent, page);
+  return sent;
 }
 
 VersionKind KindOf(const quorum::StoredVersion& version) {

@@ -9,10 +9,12 @@
 
 namespace hexad::storage_node {
 
-// INVALID_ARGUMENT unless a coalescing could have written it for this page.
+// INVALID_ARGUMENT if it has changed since ForPeer.
+absl::Status CheckTransfer(const quorum::StoredVersion& version, PageNo page);
+// Also INVALID_ARGUMENT unless a coalescing could have written it for this page.
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size);
 
-quorum::StoredVersion ForPeer(PageVersion version);
+quorum::StoredVersion ForPeer(PageVersion version, PageNo page);
 VersionKind KindOf(const quorum::StoredVersion& version);
 
 }  // namespace hexad::storage_node

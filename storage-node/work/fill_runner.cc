@@ -86,7 +86,7 @@ class FillRunner {
 
   bool Add(PageNo page, PageVersion version) {
     if (!HasRoomFor(version.bytes.size())) return false;
-    part_.versions.push_back({page, ForPeer(std::move(version))});
+    part_.versions.push_back({page, ForPeer(std::move(version), page)});
     return true;
   }
 

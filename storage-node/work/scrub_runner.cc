@@ -73,7 +73,7 @@ absl::Status AddVersions(const SegmentStore& store, const ReadPlan& plan, quorum
   auto status = ForEachPart(store, plan, [&](std::vector<PageVersion> part) {
     for (auto version = part.rbegin(); version != part.rend(); ++version) {
       bytes += version->bytes.size();
-      fill.versions.push_back(ForPeer(std::move(*version)));
+      fill.versions.push_back(ForPeer(std::move(*version), plan.page));
     }
     return bytes <= quorum::kMaxScrubBytes;
   });

@@ -1,5 +1,6 @@
 #include "tests/sim/fabric.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "quorum/base/check.h"
@@ -14,6 +15,14 @@ namespace {
 
 // A request, or its answer, that took another way: late, and past whatever came after it.
 constexpr int64_t kLatestMillis = 400;
+
+bool IsLearner(const SimNode& node, PgId pg) {
+  return node.core() != nullptr &&
+         std::ranges::any_of(node.core()->Report(Instant(), /*with_segments=*/true).segments,
+                             [&](const quorum::SegmentReport& segment) {
+                               return segment.membership.pg == pg && segment.fill.has_value();
+                             });
+}
 
 }  // namespace
 
@@ -327,9 +336,11 @@ void Fabric::OnScrubPeer(NodeIndex asker, storage_node::ScrubPeer ask) {
 void Fabric::OnAskFill(NodeIndex asker, storage_node::AskFill ask) {
   if (Encodes()) ask.ask = ThroughTheWire(ask.ask);
   SimNode& from = *nodes_[asker];
-  const auto end = [&from, question = ask.question](const quorum::FillAnswer* answer) {
+  // A learner must find a garbled page by its digests alone, as when its source is wrong.
+  const bool unchecked = options_.garbled_per_mille > 0 && IsLearner(from, ask.ask.to.pg);
+  const auto end = [&from, unchecked, question = ask.question](const quorum::FillAnswer* answer) {
     storage_node::FillAnswered answered{question, std::nullopt};
-    if (answer != nullptr) answered.answer = *answer;
+    if (answer != nullptr) answered.answer = unchecked ? WithoutChecksums(*answer) : *answer;
     from.Give(std::move(answered));
   };
   const auto asked = [ask = std::move(ask.ask)](CallId call) {

@@ -61,4 +61,11 @@ void Garble(quorum::FillPart& part, uint64_t draw) {
   }
 }
 
+quorum::FillAnswer WithoutChecksums(quorum::FillAnswer answer) {
+  if (auto* part = std::get_if<quorum::FillPart>(&answer)) {
+    for (quorum::FilledVersion& filled : part->versions) filled.version.checksum = 0;
+  }
+  return answer;
+}
+
 }  // namespace hexad::sim

@@ -18,5 +18,6 @@ quorum::FillAnswer ThroughTheWire(const quorum::FillAnswer& answer);
 quorum::SegmentRequest Corrupted(quorum::SegmentRequest request, uint64_t draw);
 // A bit turned over in the first image that is the newest version of its page, if there is one.
 void Garble(quorum::FillPart& part, uint64_t draw);
+quorum::FillAnswer WithoutChecksums(quorum::FillAnswer answer);
 
 }  // namespace hexad::sim

@@ -231,13 +231,15 @@ TEST(RepairCodec, ForksRoundTrip) {
   EXPECT_TRUE(FromWire(WireOf<v1::ScrubAsk>(scrub)).forks == forks);
 }
 
-TEST(RepairCodec, APartKeepsItsGenerationAndRecordImages) {
+TEST(RepairCodec, APartKeepsItsGenerationRecordImagesAndChecksums) {
   quorum::FillPart sent;
   sent.generation = 77;
-  sent.versions.push_back({PageNo(1), {Lsn(2), true, BytesRef::Own(std::string("record")), true}});
+  sent.versions.push_back(
+      {PageNo(1), {Lsn(2), true, BytesRef::Own(std::string("record")), true, 5}});
   const auto got = std::get<quorum::FillPart>(FromWire(WireOf<v1::FillPart>(sent)).value());
   EXPECT_EQ(got.generation, 77U);
   EXPECT_TRUE(got.versions.at(0).version.is_record);
+  EXPECT_EQ(got.versions.at(0).version.checksum, 5U);
 }
 
 TEST(RepairCodec, AnAckKeepsItsDiskSpaceAndWriteTime) {

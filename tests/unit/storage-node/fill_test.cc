@@ -62,6 +62,20 @@ TEST_F(FillTest, GoesOnAfterACrashAtEveryPoint) {
   ExpectSamePages();
 }
 
+TEST_F(FillTest, RefusesAnIndexEntryThatWasCorruptedInTransit) {
+  joining().options.coalesce_at_bytes = 1 << 20;
+  ASSERT_TRUE(joining().Start().ok());
+  bool corrupted = false;
+  forge_ = [&](int, quorum::FillPart& part) {
+    if (part.versions.empty() || part.versions.back().page != kChainPage) return;
+    if (std::exchange(corrupted, true)) return;
+    part.versions.back().version.lsn = part.versions.back().version.lsn.Next();
+  };
+  Replace();
+  EXPECT_TRUE(corrupted);
+  EXPECT_EQ(joining().store.VersionPlaces(), node(0).store.VersionPlaces());
+}
+
 class FillFromAWrongSource : public FillTest {
  protected:
   FillFromAWrongSource() {
@@ -71,6 +85,7 @@ class FillFromAWrongSource : public FillTest {
         std::string bytes(filled.version.bytes.view());
         bytes.back() ^= 1;
         filled.version.bytes = BytesRef::Own(std::move(bytes));
+        filled.version.checksum = 0;  // only the digests can tell
         ++forged_;
       }
     };

@@ -126,6 +126,7 @@ class RebuildPg : public testing::Test {
       damaged.boxcars = {BytesRef::Own("no boxcar")};
       return damaged;
     }
+    if (part != nullptr) forge_(peer, *part);
     if (part != nullptr && part->boxcars.size() > boxcars_per_part_) {
       part->boxcars.resize(boxcars_per_part_);
       part->more = true;
@@ -222,6 +223,7 @@ class RebuildPg : public testing::Test {
   std::function<bool(int, const quorum::FillAsk&)> times_out_ = [](int, const auto&) {
     return false;
   };
+  std::function<void(int, quorum::FillPart&)> forge_ = [](int, quorum::FillPart&) {};
   int page_requests_ = 0;
   int writes_ = 0;
 

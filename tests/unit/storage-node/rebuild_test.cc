@@ -404,6 +404,28 @@ TEST_F(RebuildTest, RejectsASourceThatItsPeersContradict) {
   ExpectPages(kParent, floor_.Plus(10));
 }
 
+TEST_F(RebuildTest, NeverServesAPageThatWasCorruptedInTransit) {
+  CreateVolume();
+  CoalesceAll();
+  Damage(2);
+  int forged = 0;
+  forge_ = [&](int peer, quorum::FillPart& part) {
+    if (peer != 0 || part.versions.empty()) return;
+    quorum::StoredVersion& version = part.versions.front().version;
+    version.bytes = BytesRef::Own(std::string(kTestPageSize, 'x'));
+    version.is_image = true;
+    version.is_record = false;
+    ++forged;
+  };
+  for (int turn = 0; !IsHealthy(kParent); ++turn) {
+    ASSERT_LT(turn, 200) << Report().rebuild.trouble;
+    Turn();
+    ASSERT_THAT(Page(kMember, kParent, 2, last_), testing::Not(testing::StartsWith("xxx")));
+  }
+  EXPECT_GT(forged, 0);
+  ExpectPages(kParent, last_);
+}
+
 TEST_F(RebuildTest, ATimelineThatCannotBeCopiedBlocksNoOther) {
   CreateVolume();
   down_ = {kMember};
