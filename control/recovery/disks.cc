@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/strings/str_cat.h"
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/segment_state.h"
 
@@ -94,7 +95,9 @@ absl::Status ReadIndex(compute::NodeCalls& calls, const Copy& copy, quorum::AskV
     if (!part.ok()) return part.status();
     more = part->more && !part->versions.empty();
     for (const auto& [page, version] : part->versions) {
-      if (auto status = storage_node::CheckTransfer(version, page); !status.ok()) return status;
+      if (auto status = storage_node::CheckTransfer(version, page); !status.ok()) {
+        return absl::UnavailableError(absl::StrCat(copy.node.value(), ": ", status.message()));
+      }
       const auto entry = storage_node::DecodeChainEntry(version.lsn, version.bytes.view());
       if (!entry.ok()) return entry.status();
       for (const storage_node::ChainRecord& record : *entry) {

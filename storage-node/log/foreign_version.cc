@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/checksum.h"
 #include "quorum/log/boxcar.h"
@@ -46,7 +47,8 @@ uint64_t ChecksumOf(const quorum::StoredVersion& version, PageNo page) {
 absl::Status CheckTransfer(const quorum::StoredVersion& version, PageNo page) {
   if (version.checksum == 0 || version.checksum == ChecksumOf(version, page))
     return absl::OkStatus();
-  return absl::InvalidArgumentError("a version was corrupted in transit");
+  return absl::InvalidArgumentError(absl::StrCat("version ", version.lsn.value(), " of page ",
+                                                 page.value(), " was corrupted in transit"));
 }
 
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size) {

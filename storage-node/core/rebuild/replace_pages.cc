@@ -223,7 +223,7 @@ void ReplacePages::Write(FillSite& site) {
   task_ = site.Write(std::move(pages));
 }
 
-// The scan finds a corrupt block under the new versions. Building the pages checks the transfer.
+// The scan finds a corrupt block under the new versions. Building the pages checks their contents.
 absl::Status ReplacePages::ReadBack(FillSite& site, const FillSite::Ended& ended) {
   SegmentTimeline* own = site.timelines().Here(timeline_);
   if (phase_ == Phase::kScanning && absl::IsDataLoss(ended.status())) {

@@ -4,8 +4,8 @@
 //     twice the limit all of them and gossip. What was taken a moment before may come on top: one
 //     answer of gossip, or a refill.
 //   - Epoch numbers. Every attempt of an opening takes one, and contenders pause between attempts:
-//     the rate below is several times what the worst runs use, and far below a livelock. A clone also
-//     gets an epoch for each writer that the workload starts on it.
+//     the rate below is several times what the worst runs use, and far below a livelock. A clone
+//     also gets an epoch for each writer that the workload starts on it.
 #pragma once
 
 #include "quorum/messages.h"

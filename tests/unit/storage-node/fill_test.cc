@@ -171,6 +171,7 @@ TEST_F(FillTest, SurvivesPartsThatMakeNoSense) {
     for (quorum::FilledVersion& filled : part.versions) {
       filled.page = PageNo(static_cast<uint32_t>(any().value()));
       filled.version.lsn = any();
+      filled.version.checksum = 0;
     }
     part.digests.resize(prng.Below(5));
     if (!part.boxcars.empty()) part.boxcars.front() = part.boxcars.front().Part(0, prng.Below(90));

@@ -11,7 +11,7 @@ namespace hexad::storage_node {
 namespace {
 
 // The member has missed the clone and collected its fork, so each attempt copies the parent again.
-// After an outage of all peers, two return. The parameters are the bad one and the outage's seconds.
+// After an outage of all peers, two return. Parameters: the bad one, and the outage's seconds.
 class MissedClone : public RebuildPg, public testing::WithParamInterface<std::tuple<int, int>> {
  protected:
   static constexpr uint32_t kOwnPage = kPageCount;

@@ -426,6 +426,22 @@ TEST_F(RebuildTest, NeverServesAPageThatWasCorruptedInTransit) {
   ExpectPages(kParent, last_);
 }
 
+TEST_F(RebuildTest, ReadingBackFindsACorruptPageThatHadNoChecksum) {
+  CreateVolume();
+  CoalesceAll();
+  Damage(2);
+  bool forged = false;
+  forge_ = [&](int, quorum::FillPart& part) {
+    if (part.versions.empty() || std::exchange(forged, true)) return;
+    quorum::StoredVersion& version = part.versions.front().version;
+    version = {version.lsn, true, BytesRef::Own(std::string(kTestPageSize, 'x'))};
+  };
+  for (int turns = 0; Report().rebuild.trouble.empty(); Turn()) ASSERT_LT(++turns, 100);
+  EXPECT_THAT(Report().rebuild.trouble, testing::HasSubstr("after they were copied"));
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  ExpectPages(kParent, last_);
+}
+
 TEST_F(RebuildTest, ATimelineThatCannotBeCopiedBlocksNoOther) {
   CreateVolume();
   down_ = {kMember};

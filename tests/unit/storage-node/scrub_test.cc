@@ -391,6 +391,23 @@ TEST(Scrub, APeerWithAFloorThatNobodyToldHereGivesNothing) {
   EXPECT_TRUE(cluster.scrubbing().PageAt(35).ok());
 }
 
+TEST(Scrub, AnImageThatWasCorruptedInTransitIsNotTaken) {
+  Cluster cluster(6);
+  cluster.DamageEverything(cluster.scrubbing());
+  const auto before = cluster.scrubbing().store.VersionPlaces();
+  int forged = 0;
+  cluster.forge = [&](quorum::ScrubFill& fill) {
+    if (fill.versions.empty()) return;
+    quorum::StoredVersion& last = fill.versions.back();
+    last = {last.lsn, true, BytesRef::Own(std::string(kTestPageSize, 'x')), false, last.checksum};
+    ++forged;
+  };
+  cluster.Round();
+  EXPECT_GT(forged, 0);
+  EXPECT_EQ(cluster.scrubbing().store.VersionPlaces(), before);
+  EXPECT_FALSE(cluster.scrubbing().PageAt(kRecords).ok()) << "the damaged versions are still there";
+}
+
 TEST(Scrub, VersionsThatCannotBeAreNotTaken) {
   using Fill = quorum::ScrubFill;
   const std::vector<std::function<void(Fill&)>> forgeries = {
@@ -406,6 +423,7 @@ TEST(Scrub, VersionsThatCannotBeAreNotTaken) {
     Cluster cluster(6);
     cluster.DamageEverything(cluster.scrubbing());
     cluster.forge = [&](Fill& fill) {
+      for (quorum::StoredVersion& version : fill.versions) version.checksum = 0;  // as 0.3.0 does
       if (!fill.versions.empty()) forgeries[i](fill);
     };
     cluster.Round();
