@@ -416,7 +416,7 @@ struct StoredVersion {
   bool is_image = false;
   BytesRef bytes;
   bool is_record = false;  // of an image: the bytes are one record that replaces the page
-  uint64_t checksum = 0;   // of the above and the page number; 0 from 0.3.0
+  uint64_t checksum = 0;   // of the above and the page number; 0 if the sender is 0.3.0
 };
 
 struct ScrubFill {
