@@ -236,9 +236,7 @@ TEST(Pages, AcceptTheReferencesPageAndRefuseAnyOther) {
 // ---- I12 ----------------------------------------------------------------------------------------
 
 History Bounded(size_t hot_log_limit_bytes) {
-  return History([=](auto) {
-    return std::make_unique<BoundsChecker>(hot_log_limit_bytes, Duration::Millis(1));
-  });
+  return History([=](auto) { return std::make_unique<BoundsChecker>(hot_log_limit_bytes); });
 }
 
 // A boxcar of about `bytes`.

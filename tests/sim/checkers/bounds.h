@@ -4,8 +4,7 @@
 //     twice the limit all of them and gossip. What was taken a moment before may come on top: one
 //     answer of gossip, or a refill.
 //   - Epoch numbers. Every attempt of an opening takes one, and contenders pause between attempts:
-//     the rate below is several times what the worst runs use, and far below a livelock. A clone
-//     also gets an epoch for each writer that the workload starts on it.
+//     the rate below is several times what the worst runs use, and far below a livelock.
 #pragma once
 
 #include "quorum/messages.h"
@@ -19,16 +18,13 @@ class BoundsChecker : public Checker {
   static constexpr uint32_t kFirstEpochs = 10;
   static constexpr uint32_t kEpochsPerSecond = 3;
 
-  // `clone_writer_every`: the mean time between starts of clones' writers; zero if there are none.
-  BoundsChecker(size_t hot_log_limit_bytes, Duration clone_writer_every)
-      : hot_log_limit_bytes_(hot_log_limit_bytes), clone_writer_every_(clone_writer_every) {}
+  explicit BoundsChecker(size_t hot_log_limit_bytes) : hot_log_limit_bytes_(hot_log_limit_bytes) {}
   std::string name() const override { return "I12 bounds"; }
   void See(const Event&) override {}
   void Look(const WorldView& world) override;
 
  private:
   const size_t hot_log_limit_bytes_;
-  const Duration clone_writer_every_;
 };
 
 }  // namespace hexad::sim

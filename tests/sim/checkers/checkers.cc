@@ -36,7 +36,6 @@
 #include "tests/sim/checkers/sql_transactions.h"
 #include "tests/sim/checkers/stamps.h"
 #include "tests/sim/checkers/trackers.h"
-#include "tests/sim/sim_clone_writers.h"
 
 namespace hexad::sim {
 
@@ -78,8 +77,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::move(clones));
   all.push_back(std::make_unique<GcFloorChecker>());
   all.push_back(std::make_unique<GaveUpChecker>());
-  all.push_back(std::make_unique<BoundsChecker>(
-      options.hot_log_limit_bytes, options.clones.write_for / int64_t{SimCloneWriters::kMachines}));
+  all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));
   all.push_back(std::make_unique<SpaceChecker>());
   all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes, options.copies));
   if (options.sql.clients > 0) {
