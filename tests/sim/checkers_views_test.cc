@@ -270,5 +270,36 @@ TEST(Bounds, RefuseEpochsThatGrowWithoutEnd) {
   }
 }
 
+// Whether a clone may have promised `epoch` after a second, in which each of `openers` processes
+// made 100 attempts to open `opened`.
+bool AcceptsOnClone(uint32_t epoch, TimelineId opened, ProcessId openers) {
+  const TimelineId clone(0xC1000);
+  auto h = Bounded(1 << 20);
+  h.Persist(0, {storage_node::PutMeta{storage_node::PathKey(kPg, clone),
+                                      storage_node::Encode(quorum::PgPath::Root(clone))},
+                storage_node::PutMeta{storage_node::PromiseKey(kPg, clone),
+                                      storage_node::Encode(Epoch(epoch))}});
+  const quorum::SegmentRequest request = quorum::Seal{};
+  for (ProcessId attempt = 0; attempt < 100 * openers; ++attempt) {
+    const Event asked = OpeningAsked{attempt % openers, 0, &request};
+    h.Tell(OfClone{opened, &asked});
+  }
+  const auto core = CoreOn(h, 0);
+  h.Run(0, core.get());
+  h.Look();
+  return !h.refused();
+}
+
+TEST(Bounds, RefuseALivelockOnAClone) {
+  EXPECT_TRUE(AcceptsOnClone(13, TimelineId(0xC1000), 2));
+  EXPECT_FALSE(AcceptsOnClone(14, TimelineId(0xC1000), 2));
+}
+
+TEST(Bounds, AcceptOneEpochForEachOfAClonesManyWriters) {
+  EXPECT_TRUE(AcceptsOnClone(60, TimelineId(0xC1000), 50));
+  EXPECT_FALSE(AcceptsOnClone(61, TimelineId(0xC1000), 50));
+  EXPECT_FALSE(AcceptsOnClone(14, TimelineId(0xC1001), 50));
+}
+
 }  // namespace
 }  // namespace hexad::sim

@@ -4,8 +4,12 @@
 //     twice the limit all of them and gossip. What was taken a moment before may come on top: one
 //     answer of gossip, or a refill.
 //   - Epoch numbers. Every attempt of an opening takes one, and contenders pause between attempts:
-//     the rate below is several times what the worst runs use, and far below a livelock.
+//     the rate below is several times what the worst runs use, and far below a livelock. The
+//     workload may start a clone's writers faster than that. Then the bound is one epoch for each.
 #pragma once
+
+#include <map>
+#include <set>
 
 #include "quorum/messages.h"
 #include "tests/sim/checker.h"
@@ -20,11 +24,12 @@ class BoundsChecker : public Checker {
 
   explicit BoundsChecker(size_t hot_log_limit_bytes) : hot_log_limit_bytes_(hot_log_limit_bytes) {}
   std::string name() const override { return "I12 bounds"; }
-  void See(const Event&) override {}
+  void See(const Event& event) override;
   void Look(const WorldView& world) override;
 
  private:
   const size_t hot_log_limit_bytes_;
+  std::map<TimelineId, std::set<ProcessId>> clone_openers_;
 };
 
 }  // namespace hexad::sim
