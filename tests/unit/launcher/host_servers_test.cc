@@ -326,7 +326,7 @@ class HostEndpoints : public HostServers {
   HostEndpoints() { spec_.endpoint = {.pause_after_ms = 1'000, .server_port = 7600}; }
 
   static ServerReport Peer(Phase phase, uint32_t epoch = 0,
-                           servers::CandidateEndpoint endpoint = {}) {
+                           const servers::CandidateEndpoint& endpoint = {}) {
     ServerReport peer = Host("h" + std::to_string(epoch), phase, epoch);
     peer.endpoint = endpoint;
     peer.endpoint->port = 7601;
