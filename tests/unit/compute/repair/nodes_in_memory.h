@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -64,7 +65,8 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   std::function<void(const NodeId&)> before_read;
   std::function<void(const NodeId&, const DiskOrder&)> before_order;
   std::function<void(quorum::DiskReport&)> edit_report;
-  std::string unreachable_key;  // no vote on it is answered
+  std::string unreachable_key;                // no vote on it is answered
+  std::optional<quorum::FillPart> fill_part;  // the response to every Fill
 
   Instant Now() const override { return now_; }
   std::shared_ptr<Event> NewEvent() override { return std::make_shared<Flag>(now_); }
@@ -113,6 +115,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   }
   void Fill(const NodeId&, const quorum::FillAsk&, Duration,
             Done<quorum::FillAnswer> done) override {
+    if (fill_part.has_value()) return done(*fill_part);
     done(absl::UnimplementedError("these nodes have no store to read"));
   }
   void Order(const NodeId& node, const DiskOrder& order, Duration,
