@@ -87,6 +87,11 @@ absl::StatusOr<std::string> MarkOf(compute::NodeCalls& calls, const Copy& copy) 
   return absl::AbortedError(copy.node.value() + ": a volume was dropped meanwhile");
 }
 
+// A node sends only what it has checked. DATA_LOSS would make the plan give up an intact copy.
+absl::Status CorruptedInTransit(const Copy& copy, const absl::Status& check) {
+  return absl::UnavailableError(absl::StrCat(copy.node.value(), ": ", check.message()));
+}
+
 absl::Status ReadIndex(compute::NodeCalls& calls, const Copy& copy, quorum::AskVersions ask,
                        Lsn from, Records& records) {
   const quorum::Path& path = copy.held->begun.path;
@@ -96,7 +101,7 @@ absl::Status ReadIndex(compute::NodeCalls& calls, const Copy& copy, quorum::AskV
     more = part->more && !part->versions.empty();
     for (const auto& [page, version] : part->versions) {
       if (auto status = storage_node::CheckTransfer(version, page); !status.ok()) {
-        return absl::UnavailableError(absl::StrCat(copy.node.value(), ": ", status.message()));
+        return CorruptedInTransit(copy, status);
       }
       const auto entry = storage_node::DecodeChainEntry(version.lsn, version.bytes.view());
       if (!entry.ok()) return entry.status();
@@ -118,7 +123,7 @@ absl::Status ReadLog(compute::NodeCalls& calls, const Copy& copy, quorum::AskLog
     more = part->more && !part->boxcars.empty();
     for (const BytesRef& bytes : part->boxcars) {
       const auto boxcar = quorum::DecodeBoxcar(bytes);
-      if (!boxcar.ok()) return boxcar.status();
+      if (!boxcar.ok()) return CorruptedInTransit(copy, boxcar.status());
       quorum::RecordCursor cursor(*boxcar);
       for (quorum::RecordView record; cursor.Next(record);) {
         if (!ask.history.path.Visible(copy.held->timeline, record.lsn)) continue;
