@@ -270,19 +270,25 @@ TEST(Bounds, RefuseEpochsThatGrowWithoutEnd) {
   }
 }
 
-// Whether a clone may have promised `epoch` after a second, in which each of `openers` processes
-// made 100 attempts to open `opened`.
-bool AcceptsOnClone(uint32_t epoch, TimelineId opened, ProcessId openers) {
-  const TimelineId clone(0xC1000);
+constexpr TimelineId kClone(0xC1000);
+
+// Processes that each make 100 attempts within a second.
+struct Openers {
+  ProcessId count = 50;
+  ProcessId first = kFirstCloneWriter;
+  TimelineId of = kClone;
+  quorum::SegmentRequest request = quorum::Seal{};
+};
+
+bool AcceptsEpoch(TimelineId timeline, uint32_t epoch, const Openers& openers) {
   auto h = Bounded(1 << 20);
-  h.Persist(0, {storage_node::PutMeta{storage_node::PathKey(kPg, clone),
-                                      storage_node::Encode(quorum::PgPath::Root(clone))},
-                storage_node::PutMeta{storage_node::PromiseKey(kPg, clone),
+  h.Persist(0, {storage_node::PutMeta{storage_node::PathKey(kPg, timeline),
+                                      storage_node::Encode(quorum::PgPath::Root(timeline))},
+                storage_node::PutMeta{storage_node::PromiseKey(kPg, timeline),
                                       storage_node::Encode(Epoch(epoch))}});
-  const quorum::SegmentRequest request = quorum::Seal{};
-  for (ProcessId attempt = 0; attempt < 100 * openers; ++attempt) {
-    const Event asked = OpeningAsked{attempt % openers, 0, &request};
-    h.Tell(OfClone{opened, &asked});
+  for (ProcessId attempt = 0; attempt < 100 * openers.count; ++attempt) {
+    const Event asked = OpeningAsked{openers.first + attempt % openers.count, 0, &openers.request};
+    h.Tell(openers.of == kVolume ? asked : Event(OfClone{openers.of, &asked}));
   }
   const auto core = CoreOn(h, 0);
   h.Run(0, core.get());
@@ -291,14 +297,21 @@ bool AcceptsOnClone(uint32_t epoch, TimelineId opened, ProcessId openers) {
 }
 
 TEST(Bounds, RefuseALivelockOnAClone) {
-  EXPECT_TRUE(AcceptsOnClone(13, TimelineId(0xC1000), 2));
-  EXPECT_FALSE(AcceptsOnClone(14, TimelineId(0xC1000), 2));
+  EXPECT_TRUE(AcceptsEpoch(kClone, 13, {.count = 2}));
+  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.count = 2}));
 }
 
 TEST(Bounds, AcceptOneEpochForEachOfAClonesManyWriters) {
-  EXPECT_TRUE(AcceptsOnClone(60, TimelineId(0xC1000), 50));
-  EXPECT_FALSE(AcceptsOnClone(61, TimelineId(0xC1000), 50));
-  EXPECT_FALSE(AcceptsOnClone(14, TimelineId(0xC1001), 50));
+  EXPECT_TRUE(AcceptsEpoch(kClone, 60, {}));
+  EXPECT_FALSE(AcceptsEpoch(kClone, 61, {}));
+}
+
+TEST(Bounds, AllowNothingForOtherOpeners) {
+  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.of = TimelineId(0xC1001)}));
+  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.request = quorum::Poll{}}));
+  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.first = 1}));
+  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.first = kFirstProbe}));
+  EXPECT_FALSE(AcceptsEpoch(kVolume, 14, {.of = kVolume}));
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 //     twice the limit all of them and gossip. What was taken a moment before may come on top: one
 //     answer of gossip, or a refill.
 //   - Epoch numbers. Every attempt of an opening takes one, and contenders pause between attempts:
-//     the rate below is several times what the worst runs use, and far below a livelock. The
-//     workload may start a clone's writers faster than that. Then the bound is one epoch for each.
+//     the rate below is several times what a volume uses, and far below a livelock. SimCloneWriters
+//     may start a clone's writers faster than that. Then the bound is one epoch for each.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ class BoundsChecker : public Checker {
 
  private:
   const size_t hot_log_limit_bytes_;
-  std::map<TimelineId, std::set<ProcessId>> clone_openers_;
+  std::map<TimelineId, std::set<ProcessId>> clone_writers_;  // that have sent a Seal
 };
 
 }  // namespace hexad::sim
