@@ -227,7 +227,8 @@ Verdict RunBackup(const SimOptions& options, const FaultPlan& plan, const World:
 
 // With a short grace period only crashes occur, after which a follower reconnects in time.
 void KeepLog(SimOptions& options, bool short_grace) {
-  options.retention = {.window_ms = kEndlessRetentionMs};
+  // An automatic log limit would shrink on full disks.
+  options.retention = {.window_ms = kEndlessRetentionMs, .log_bytes = uint64_t{2} << 30};
   options.fragile = 0;
   options.hold_grace = Duration::Seconds(short_grace ? 5 : 600);
   for (size_t i = 0; i < kFaultKinds; ++i) {
