@@ -53,6 +53,14 @@ absl::StatusOr<MaintenancePass> MaintenancePass::Begin(const SeriesReader& serie
     pass.saved_.refreshed_at = last->refreshed_at;
     pass.saved_.ahead_until = last->ahead_until;
     pass.saved_.damaged = last->damaged;
+    // Their parts got no refresh while they were covered.
+    for (const LogName& lost : FindLostMerges(pass.needed_, last->log)) {
+      if (pass.saved_.damaged.size() == SavedCatalog::kMaxDamaged) break;
+      pass.saved_.damaged.push_back(PathOf(lost));
+    }
+  } else if (!last.has_value() && !pass.needed_.images().empty()) {
+    const CommitTime oldest = pass.needed_.images().front().id.started();
+    pass.saved_.ahead_until = AheadUntilWithoutRecord(keep, oldest, now);
   }
   return pass;
 }
@@ -99,15 +107,24 @@ absl::StatusOr<uint64_t> MaintenancePass::Refresh() {
   const RefreshSchedule schedule(saved_.keep, saved_.refreshed_at, saved_.ahead_until, now_);
   const CommitTime was_ahead_until = saved_.ahead_until;
   std::vector<std::string> due;
-  const auto add = [&](const auto& name, CommitTime named) {
+  std::vector<LogName> unread_log;
+  for (const std::string& path : saved_.damaged) {
+    if (const auto name = ParseLogName(path)) unread_log.push_back(*name);
+  }
+  const auto add = [&](const auto& name, CommitTime named, bool replaces_damage = false) {
     saved_.ahead_until = std::max(saved_.ahead_until, schedule.Ahead(named));
     const bool was_damaged =
         !saved_.damaged.empty() && std::ranges::count(saved_.damaged, PathOf(name)) > 0;
-    if (was_damaged || schedule.IsDue(named)) due.push_back(series_->FullName(PathOf(name)));
+    if (was_damaged || replaces_damage || schedule.IsDue(named)) {
+      due.push_back(series_->FullName(PathOf(name)));
+    }
   };
   for (const ChunkName& chunk : needed_chunks_) add(chunk, chunk.image.started());
   for (const ImageName& image : needed_.images()) add(image, image.id.started());
-  for (const LogName& object : needed_.log()) add(object, object.to);
+  for (const LogName& object : needed_.log()) {
+    const auto covers = [&](const LogName& unread) { return Covers(unread, object); };
+    add(object, object.to, std::ranges::any_of(unread_log, covers));
+  }
   for (const SnapshotName& snapshot : needed_.snapshots()) add(snapshot, snapshot.time);
   const bool keys_are_due = schedule.IsDue(CommitTime());
   if (due.empty() && !keys_are_due && saved_.ahead_until == was_ahead_until &&

@@ -127,6 +127,18 @@ std::vector<LogName> FindReplacements(const Catalog& catalog, std::span<const Lo
   return replacements;
 }
 
+std::vector<LogName> FindLostMerges(const Catalog& needed, std::span<const LogName> before) {
+  const std::vector<LogName>& log = needed.log();
+  std::vector<LogName> gone;
+  std::ranges::set_difference(before, log, std::back_inserter(gone));
+  std::erase_if(gone, [&](const LogName& merged) {
+    const auto begin = std::ranges::upper_bound(log, merged.prev, {}, &LogName::last);
+    const auto end = std::ranges::upper_bound(begin, log.end(), merged.last, {}, &LogName::last);
+    return std::none_of(begin, end, [&](const LogName& part) { return Covers(merged, part); });
+  });
+  return gone;
+}
+
 ChunkUsers::ChunkUsers(std::vector<ChunkName> stored) : stored_(std::move(stored)) {
   std::ranges::sort(stored_);
   stored_.erase(std::ranges::unique(stored_).begin(), stored_.end());

@@ -33,6 +33,9 @@ bool Covers(const LogName& merged, const LogName& part);
 // The objects that stay, and that cover one of `deleted`. They must be intact before it is deleted.
 // REQUIRES: `deleted` is sorted.
 std::vector<LogName> FindReplacements(const Catalog& catalog, std::span<const LogName> deleted);
+// The merged objects of `before` that are gone, and whose parts are needed in their place.
+// REQUIRES: `before` is sorted.
+std::vector<LogName> FindLostMerges(const Catalog& needed, std::span<const LogName> before);
 
 // Which images list the stored chunks. An image shares only the chunks of its predecessor, so the
 // users of a chunk are a range.

@@ -49,7 +49,8 @@ struct SavedCatalog {
   CommitTime refreshed_at = {};
   CommitTime ahead_until = {};  // see RefreshSchedule
   Duration keep = {};
-  std::vector<std::string> damaged = {};  // the paths that it could not read: each pass tries again
+  std::vector<std::string> damaged =
+      {};  // paths that it could not read: they or their parts are due
   friend bool operator==(const SavedCatalog&, const SavedCatalog&) = default;
 };
 

@@ -253,6 +253,45 @@ TEST(ArchiveRefresh, ARestartRepeatsNoneUnlessTheWindowHasChanged) {
   EXPECT_EQ(BeginPass(s, Duration::Seconds(9), now).Refresh().value(), 4u);
 }
 
+// The two log objects may be older than their names. The image's name has no time.
+TEST(ArchiveRefresh, WithoutTheCatalogNoNameIsTrusted) {
+  MadeSeries s;
+  s.Log(103);
+  const CommitTime now(TimeOf(103).value() + 1);
+  const Duration keep = Duration::Micros(now.value());
+  ASSERT_TRUE(BeginPass(s, keep, now).SaveCatalog().ok());  // and is interrupted
+  EXPECT_EQ(BeginPass(s, keep, now).Refresh().value(), 2u);
+  EXPECT_EQ(BeginPass(s, keep, now).Refresh().value(), 0u);
+}
+
+TEST(ArchiveRefresh, NeitherANewSeriesNorANewWindowRepeatsYoungObjects) {
+  MadeSeries s;
+  s.Log(103);
+  EXPECT_EQ(BeginPass(s, kEndless, TimeOf(104)).Refresh().value(), 0u);
+  ASSERT_TRUE(BeginPass(s, kEndless, TimeOf(104)).SaveCatalog().ok());
+  EXPECT_EQ(BeginPass(s, Duration::Micros(TimeOf(104).value()), TimeOf(104)).Refresh().value(), 0u);
+}
+
+TEST(ArchiveRefresh, TheSmallObjectsOfALostOneAreDueAtOnce) {
+  MadeSeries s;
+  LogBundler bundler({.min_objects = 2, .max_objects = 4});
+  const auto begin = [&] { return BeginPass(s, Duration::Seconds(10), CommitTime(20'000'000)); };
+  const auto refresh = [&] {
+    EXPECT_TRUE(begin().SaveCatalog().ok());  // and is interrupted
+    return begin().Refresh().value();
+  };
+  for (int i = 0; i < 3; ++i) CommitAndMerge(s, bundler);
+  ASSERT_EQ(refresh(), 6u);
+  for (int i = 0; i < 2; ++i) CommitAndMerge(s, bundler);
+  ASSERT_EQ(s.catalog().covered().size(), 4u);
+  EXPECT_EQ(refresh(), 0u) << "a merge is no loss";
+
+  const LogName merged = s.catalog().PlanFor(Lsn(105)).value().log.front();
+  s.store.objects().erase(s.reader.FullName(PathOf(merged)));
+  EXPECT_EQ(refresh(), 4u);
+  EXPECT_EQ(refresh(), 0u);
+}
+
 TEST(ArchiveRefresh, DamageIsReportedUntilTheObjectIsBack) {
   MadeSeries s;
   std::string& chunk = s.store.objects().at(s.last_chunk);
