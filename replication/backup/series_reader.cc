@@ -90,17 +90,20 @@ absl::StatusOr<Catalog> SeriesReader::ReadCatalog() const {
   return Catalog(std::move(listing));
 }
 
+absl::Status SeriesReader::ListLogFrom(Lsn last, std::vector<LogName>& log) const {
+  return store_.ListAfter(
+      FullName(kLogDirectory), FullName(LogPathBefore(last)), [&](std::string_view full) {
+        const auto name = ParseLogName(full.substr(std::min(directory_.size(), full.size())));
+        if (name.has_value()) log.push_back(*name);
+      });
+}
+
 absl::StatusOr<Catalog> SeriesReader::ReadCatalogQuickly(Tail tail) const {
   ASSIGN_OR_RETURN(auto read, ReadSavedCatalog());
   Listing listing{std::move(read).value_or(SavedCatalog()).log, {}, {}};
   if (listing.log.empty()) return ReadCatalog();
   RETURN_IF_ERROR(ListSnapshotsAndImages(listing));
-  absl::Status status = store_.ListAfter(
-      FullName(kLogDirectory), FullName(LogPathBefore(listing.log.back().last)),
-      [&](std::string_view full) {
-        const auto name = ParseLogName(full.substr(std::min(directory_.size(), full.size())));
-        if (name.has_value()) listing.log.push_back(*name);
-      });
+  absl::Status status = ListLogFrom(listing.log.back().last, listing.log);
   if (absl::IsUnimplemented(status) && tail == Tail::kRequired) return ReadCatalog();
   if (!status.ok() && !absl::IsUnimplemented(status)) return status;
   return Catalog(std::move(listing));

@@ -52,6 +52,8 @@ class SeriesReader {
   absl::StatusOr<std::optional<SeriesInfo>> ReadInfo() const;
   absl::StatusOr<std::optional<SavedCatalog>> ReadSavedCatalog() const;
   absl::StatusOr<std::vector<ImageName>> ListImages() const;  // oldest first
+  // Appends the objects that end at `last` or later. UNIMPLEMENTED as ObjectStore::ListAfter.
+  absl::Status ListLogFrom(Lsn last, std::vector<LogName>& log) const;
   absl::Status ListChunks(const std::string& directory,
                           absl::FunctionRef<void(const ChunkName&)> visit) const;
 

@@ -42,6 +42,26 @@ absl::Status KeepPartsOfUnreadable(const SeriesReader& series, const Catalog& li
   return first_error;
 }
 
+// The volume may have gone back to an expired state since the listing. A backtrack during the
+// deletion itself can be restored only once the archiver has stored its image.
+absl::Status KeepPlansOfNewForks(const SeriesReader& series, const Catalog& listed,
+                                 Deletions& due) {
+  if (due.log.empty() && due.images.empty()) return absl::OkStatus();
+  std::vector<LogName> newest;
+  absl::Status status = series.ListLogFrom(listed.log().back().last, newest);
+  if (!status.ok() && !absl::IsUnimplemented(status)) return status;
+  for (const LogName& jump : newest) {
+    auto plan = jump.has_commits() ? std::nullopt : listed.PlanFor(jump.after);
+    if (!plan.has_value()) continue;
+    std::ranges::sort(plan->log);
+    std::erase_if(due.log, [&](const LogName& object) {
+      return std::ranges::binary_search(plan->log, object);
+    });
+    if (std::erase(due.images, plan->image) > 0) due.chunks.clear();
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
@@ -108,6 +128,7 @@ Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& de
 absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& listed,
                                     Deletions due) {
   const absl::Status merged = KeepPartsOfUnreadable(series, listed, due.log);
+  RETURN_IF_ERROR(KeepPlansOfNewForks(series, listed, due));
   if (!due.images.empty()) SOMETIMES(image_expires);
   absl::Status status = DeleteAll(series, due.images);
   if (status.ok()) status = DeleteAll(series, due.log);

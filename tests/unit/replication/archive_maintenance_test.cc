@@ -216,6 +216,21 @@ TEST(ArchiveDiagnosis, TheImageBeforeBrokenOnesDoesNotExpire) {
             Lsn(100));
 }
 
+TEST(ArchiveExpiry, KeepsWhatABacktrackSinceTheListingNeeds) {
+  MadeSeries s;
+  for (uint64_t lsn = 110; lsn <= 160; lsn += 10) {
+    s.Log(lsn);
+    s.Image();
+  }
+  const MaintenancePass pass = BeginPass(s, Duration());
+  s.Backtrack(115, 170, TimeOf(170).value());
+  DeletionDelay at_once{Duration()};
+  EXPECT_GT(pass.Expire(at_once, {}).value().images, 0u);
+  EXPECT_FALSE(s.catalog().CanRestore(Lsn(105)));
+  const Catalog intact = s.reader.TakeInventory().value().Intact();
+  EXPECT_EQ(intact.PlanFor(Lsn(115)).value().image.lsn, Lsn(110));
+}
+
 TEST(ArchiveRefresh, EachObjectIsDueOnceInOneAndAHalfWindows) {
   const Duration keep = Duration::Micros(1000);
   for (const int64_t named : {0, 10'000, 10'777}) {
