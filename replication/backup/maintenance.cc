@@ -100,7 +100,7 @@ absl::Status MaintenancePass::SaveCatalog() const {
 }
 
 absl::StatusOr<ExpiryCounts> MaintenancePass::Expire(DeletionDelay& delay, Instant now) const {
-  return Delete(*series_, inventory_.listed, FindDue(inventory_, expired_, delay, now));
+  return Delete(*series_, inventory_, FindDue(inventory_, expired_, delay, now));
 }
 
 absl::StatusOr<uint64_t> MaintenancePass::Refresh() {

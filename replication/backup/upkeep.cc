@@ -42,16 +42,19 @@ absl::Status KeepPartsOfUnreadable(const SeriesReader& series, const Catalog& li
   return first_error;
 }
 
-// The volume may have gone back to an expired state since the listing. A backtrack during the
-// deletion itself can be restored only once the archiver has stored its image.
-absl::Status KeepPlansOfNewForks(const SeriesReader& series, const Catalog& listed,
+// The volume may have been backtracked to an expired state since the listing. If that happens during
+// the deletion, or the store cannot list just the end, the fork must wait for the archiver's image.
+absl::Status KeepPlansOfNewForks(const SeriesReader& series, const Inventory& inventory,
                                  Deletions& due) {
   if (due.log.empty() && due.images.empty()) return absl::OkStatus();
-  std::vector<LogName> newest;
-  absl::Status status = series.ListLogFrom(listed.log().back().last, newest);
+  std::vector<LogName> jumps;
+  absl::Status status = series.ListLogFrom(inventory.listed.log().back().last, jumps);
   if (!status.ok() && !absl::IsUnimplemented(status)) return status;
-  for (const LogName& jump : newest) {
-    auto plan = jump.has_commits() ? std::nullopt : listed.PlanFor(jump.after);
+  std::erase_if(jumps, [](const LogName& object) { return object.has_commits(); });
+  if (jumps.empty()) return absl::OkStatus();
+  const Catalog intact = inventory.Intact();
+  for (const LogName& jump : jumps) {
+    auto plan = intact.PlanFor(jump.after);
     if (!plan.has_value()) continue;
     std::ranges::sort(plan->log);
     std::erase_if(due.log, [&](const LogName& object) {
@@ -112,7 +115,7 @@ absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, D
                                     Instant now, bool dry_run) {
   ASSIGN_OR_RETURN(const auto inventory, series.TakeInventory());
   const Deletions due = FindDue(inventory, inventory.FindExpired(keep), delay, now);
-  return dry_run ? due.counts() : Delete(series, inventory.listed, due);
+  return dry_run ? due.counts() : Delete(series, inventory, due);
 }
 
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now) {
@@ -125,10 +128,10 @@ Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& de
   return {std::move(expired.images), std::move(expired.log), std::move(chunks)};
 }
 
-absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& listed,
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Inventory& inventory,
                                     Deletions due) {
-  const absl::Status merged = KeepPartsOfUnreadable(series, listed, due.log);
-  RETURN_IF_ERROR(KeepPlansOfNewForks(series, listed, due));
+  const absl::Status merged = KeepPartsOfUnreadable(series, inventory.listed, due.log);
+  RETURN_IF_ERROR(KeepPlansOfNewForks(series, inventory, due));
   if (!due.images.empty()) SOMETIMES(image_expires);
   absl::Status status = DeleteAll(series, due.images);
   if (status.ok()) status = DeleteAll(series, due.log);

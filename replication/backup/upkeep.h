@@ -41,8 +41,9 @@ struct Deletions {
 };
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now);
 // It reads each merged log object before it deletes its parts. If that fails, it keeps those, deletes
-// the rest, and returns the error.
-absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& listed,
+// the rest, and returns the error. It also lists the end of the log again, and keeps what a new
+// backtrack needs. If that listing fails, it deletes nothing.
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Inventory& inventory,
                                     Deletions due);
 
 // Deletes all of a series, its snapshots too. REQUIRES: no backup writes it.

@@ -18,8 +18,8 @@ namespace hexad::backup {
 // leaves a quarter of a window for the pass itself.
 inline Duration LongestPassInterval(Duration keep) { return Duration::Nanos(keep.nanos() / 8); }
 
-// RefreshSchedule's `ahead_until` if the record of earlier passes is lost: any name may have been ahead.
-// A new series has no record yet, and no object old enough for that to matter.
+// RefreshSchedule's `ahead_until` if the record of earlier passes is lost: any name may have been
+// ahead. A new series has no record yet, and no object old enough for that to matter.
 inline CommitTime AheadUntilWithoutRecord(Duration keep, CommitTime oldest_image, CommitTime now) {
   const bool is_new = now.value() - oldest_image.value() <= 2 * LongestPassInterval(keep).micros();
   return is_new ? CommitTime() : now;

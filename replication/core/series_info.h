@@ -49,8 +49,8 @@ struct SavedCatalog {
   CommitTime refreshed_at = {};
   CommitTime ahead_until = {};  // see RefreshSchedule
   Duration keep = {};
-  std::vector<std::string> damaged =
-      {};  // paths that it could not read: they or their parts are due
+  // Paths that could not be read. The next refresh stores them, or the parts of a lost merged one.
+  std::vector<std::string> damaged = {};
   friend bool operator==(const SavedCatalog&, const SavedCatalog&) = default;
 };
 

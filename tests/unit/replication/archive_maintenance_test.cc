@@ -218,17 +218,18 @@ TEST(ArchiveDiagnosis, TheImageBeforeBrokenOnesDoesNotExpire) {
 
 TEST(ArchiveExpiry, KeepsWhatABacktrackSinceTheListingNeeds) {
   MadeSeries s;
-  for (uint64_t lsn = 110; lsn <= 160; lsn += 10) {
+  for (uint64_t lsn = 110; lsn <= 170; lsn += 10) {
     s.Log(lsn);
     s.Image();
+    if (lsn == 120) s.store.objects().erase(s.last_chunk);
   }
   const MaintenancePass pass = BeginPass(s, Duration());
-  s.Backtrack(115, 170, TimeOf(170).value());
+  s.Backtrack(125, 180, TimeOf(180).value());
   DeletionDelay at_once{Duration()};
   EXPECT_GT(pass.Expire(at_once, {}).value().images, 0u);
   EXPECT_FALSE(s.catalog().CanRestore(Lsn(105)));
   const Catalog intact = s.reader.TakeInventory().value().Intact();
-  EXPECT_EQ(intact.PlanFor(Lsn(115)).value().image.lsn, Lsn(110));
+  EXPECT_EQ(intact.PlanFor(Lsn(125)).value().image.lsn, Lsn(110));
 }
 
 TEST(ArchiveRefresh, EachObjectIsDueOnceInOneAndAHalfWindows) {
