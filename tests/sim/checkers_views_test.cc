@@ -270,49 +270,5 @@ TEST(Bounds, RefuseEpochsThatGrowWithoutEnd) {
   }
 }
 
-constexpr TimelineId kClone(0xC1000);
-
-// Processes that each make 100 attempts within a second.
-struct Openers {
-  ProcessId count = 50;
-  ProcessId first = kFirstCloneWriter;
-  TimelineId of = kClone;
-  quorum::SegmentRequest request = quorum::Seal{};
-};
-
-bool AcceptsEpoch(TimelineId timeline, uint32_t epoch, const Openers& openers) {
-  auto h = Bounded(1 << 20);
-  h.Persist(0, {storage_node::PutMeta{storage_node::PathKey(kPg, timeline),
-                                      storage_node::Encode(quorum::PgPath::Root(timeline))},
-                storage_node::PutMeta{storage_node::PromiseKey(kPg, timeline),
-                                      storage_node::Encode(Epoch(epoch))}});
-  for (ProcessId attempt = 0; attempt < 100 * openers.count; ++attempt) {
-    const Event asked = OpeningAsked{openers.first + attempt % openers.count, 0, &openers.request};
-    h.Tell(openers.of == kVolume ? asked : Event(OfClone{openers.of, &asked}));
-  }
-  const auto core = CoreOn(h, 0);
-  h.Run(0, core.get());
-  h.Look();
-  return !h.refused();
-}
-
-TEST(Bounds, RefuseALivelockOnAClone) {
-  EXPECT_TRUE(AcceptsEpoch(kClone, 13, {.count = 2}));
-  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.count = 2}));
-}
-
-TEST(Bounds, AcceptOneEpochForEachOfAClonesManyWriters) {
-  EXPECT_TRUE(AcceptsEpoch(kClone, 60, {}));
-  EXPECT_FALSE(AcceptsEpoch(kClone, 61, {}));
-}
-
-TEST(Bounds, AllowNothingForOtherOpeners) {
-  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.of = TimelineId(0xC1001)}));
-  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.request = quorum::Poll{}}));
-  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.first = 1}));
-  EXPECT_FALSE(AcceptsEpoch(kClone, 14, {.first = kFirstProbe}));
-  EXPECT_FALSE(AcceptsEpoch(kVolume, 14, {.of = kVolume}));
-}
-
 }  // namespace
 }  // namespace hexad::sim

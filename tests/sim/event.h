@@ -32,9 +32,6 @@ inline constexpr size_t kMostDisks = 64;
 inline constexpr uint64_t kFirstIncarnation = 100;  // of disk 0; the other disks follow
 // One compute process from its start to its end; never reused.
 using ProcessId = uint64_t;
-// The world and SimCloner use lower ids.
-inline constexpr ProcessId kFirstCloneWriter = 2'000'000;
-inline constexpr ProcessId kFirstProbe = 3'000'000;
 
 // What an MTR does to one page, as the one who made it knows it.
 struct PageWrite {

@@ -68,7 +68,7 @@ class SimCloneWriters {
   // By machine and clone: the user there remembers commits, and what was planned may still come.
   std::map<std::pair<size_t, TimelineId>, std::unique_ptr<SimCompute>> computes_;
   uint64_t acked_ = 0;
-  ProcessId next_process_ = kFirstCloneWriter;
+  ProcessId next_process_ = 2'000'000;  // beyond those of the world and of SimCloner
 };
 
 }  // namespace hexad::sim

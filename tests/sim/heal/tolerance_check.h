@@ -48,7 +48,7 @@ class ToleranceCheck {
   const ComputeOptions like_;
   const Fabric::Tell tell_;
   Prng prng_;
-  ProcessId next_process_ = kFirstProbe;
+  ProcessId next_process_ = 3'000'000;  // above those of the world and the clones
   std::deque<VolumeProbe> probes_;
 };
 
