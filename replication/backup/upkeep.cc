@@ -42,25 +42,34 @@ absl::Status KeepPartsOfUnreadable(const SeriesReader& series, const Catalog& li
   return first_error;
 }
 
-// The volume may have been backtracked to an expired state since the listing. If that happens during
-// the deletion, or the store cannot list just the end, the fork must wait for the archiver's image.
+// With the parts of its merged objects, which nobody has read if they were due themselves.
+void KeepPlan(Plan plan, Deletions& due) {
+  std::ranges::sort(plan.log);
+  std::erase_if(due.log, [&](const LogName& object) {
+    const auto next = std::ranges::lower_bound(plan.log, object.last, {}, &LogName::last);
+    return next != plan.log.end() && (*next == object || Covers(*next, object));
+  });
+  if (std::erase(due.images, plan.image) > 0) due.chunks.clear();
+}
+
+// The volume may have been backtracked to an expired state since the listing. If that happens
+// during the deletion, or the store does not support ListAfter, the fork must wait for its image.
 absl::Status KeepPlansOfNewForks(const SeriesReader& series, const Inventory& inventory,
                                  Deletions& due) {
   if (due.log.empty() && due.images.empty()) return absl::OkStatus();
+  const std::vector<LogName>& known = inventory.listed.log();
   std::vector<LogName> jumps;
-  absl::Status status = series.ListLogFrom(inventory.listed.log().back().last, jumps);
+  absl::Status status = series.ListLogFrom(known.back().last, jumps);
   if (!status.ok() && !absl::IsUnimplemented(status)) return status;
-  std::erase_if(jumps, [](const LogName& object) { return object.has_commits(); });
+  std::erase_if(jumps, [&](const LogName& object) {
+    return object.has_commits() || std::ranges::binary_search(known, object);
+  });
   if (jumps.empty()) return absl::OkStatus();
   const Catalog intact = inventory.Intact();
-  for (const LogName& jump : jumps) {
-    auto plan = intact.PlanFor(jump.after);
-    if (!plan.has_value()) continue;
-    std::ranges::sort(plan->log);
-    std::erase_if(due.log, [&](const LogName& object) {
-      return std::ranges::binary_search(plan->log, object);
-    });
-    if (std::erase(due.images, plan->image) > 0) due.chunks.clear();
+  for (const Catalog* catalog : {&inventory.listed, &intact}) {  // as in Inventory::FindExpired
+    for (const LogName& jump : jumps) {
+      if (auto plan = catalog->PlanFor(jump.after)) KeepPlan(*std::move(plan), due);
+    }
   }
   return absl::OkStatus();
 }

@@ -42,7 +42,7 @@ struct Deletions {
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now);
 // It reads each merged log object before it deletes its parts. If that fails, it keeps those, deletes
 // the rest, and returns the error. It also lists the end of the log again, and keeps what a new
-// backtrack needs. If that listing fails, it deletes nothing.
+// backtrack needs. If that listing fails, it deletes nothing, unless the store does not support it.
 absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Inventory& inventory,
                                     Deletions due);
 

@@ -230,6 +230,51 @@ TEST(ArchiveExpiry, KeepsWhatABacktrackSinceTheListingNeeds) {
   EXPECT_FALSE(s.catalog().CanRestore(Lsn(105)));
   const Catalog intact = s.reader.TakeInventory().value().Intact();
   EXPECT_EQ(intact.PlanFor(Lsn(125)).value().image.lsn, Lsn(110));
+  EXPECT_EQ(s.catalog().PlanFor(Lsn(125)).value().image.lsn, Lsn(120)) << "its chunk may return";
+}
+
+void LogAndImageUpTo(MadeSeries& s, uint64_t last) {
+  for (uint64_t lsn = 110; lsn <= last; lsn += 10) {
+    s.Log(lsn);
+    s.Image();
+  }
+}
+
+TEST(ArchiveExpiry, KeepsThePartsOfAMergedObjectThatANewBacktrackNeeds) {
+  MadeSeries s;
+  LogBundler bundler({.min_objects = 2, .max_objects = 4});
+  for (int i = 0; i < 5; ++i) CommitAndMerge(s, bundler);
+  LogAndImageUpTo(s, 160);
+  const std::string merged = PathOf(s.catalog().PlanFor(Lsn(103)).value().log.front());
+  const MaintenancePass pass = BeginPass(s, Duration());
+  s.Backtrack(103, 170, TimeOf(170).value());
+  DeletionDelay at_once{Duration()};
+  EXPECT_GT(pass.Expire(at_once, {}).value().log_objects, 0u);
+  EXPECT_TRUE(s.catalog().Without(merged).CanRestore(Lsn(103))) << "nobody has read it yet";
+  s.ExpireAllBut(0);
+  EXPECT_TRUE(s.catalog().covered().empty()) << "the next pass reads it";
+  EXPECT_THAT(s.Replayed(103), ElementsAre(100, 101, 102, 103));
+}
+
+TEST(ArchiveExpiry, DeletesNothingIfTheEndOfTheLogCannotBeListed) {
+  struct FailingStore : MemoryObjectStore {
+    explicit FailingStore(const MemoryObjectStore& shared) : MemoryObjectStore(shared) {}
+    absl::Status ListAfter(const std::string&, const std::string&,
+                           absl::FunctionRef<void(std::string_view)>) override {
+      return error;
+    }
+    absl::Status error = absl::UnavailableError("no answer");
+  };
+  MadeSeries s;
+  LogAndImageUpTo(s, 160);
+  const size_t objects = s.store.objects().size();
+  FailingStore store(s.store);
+  const SeriesReader series(store, s.reader.series());
+  DeletionDelay at_once{Duration()};
+  EXPECT_EQ(Expire(series, Duration(), at_once, {}).status(), store.error);
+  EXPECT_EQ(s.store.objects().size(), objects);
+  store.error = absl::UnimplementedError("the store ignores start-after");
+  EXPECT_GT(Expire(series, Duration(), at_once, {}).value().images, 0u) << "or it never would";
 }
 
 TEST(ArchiveRefresh, EachObjectIsDueOnceInOneAndAHalfWindows) {
